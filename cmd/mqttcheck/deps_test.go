@@ -35,15 +35,16 @@ var arrows = map[string][]string{
 
 	// The model of the specification, for the suite and the fuzzer.
 	"internal/mqtt/transcript": {"specs/wire"},
-	"specs/judge":              {"internal/base/words", "internal/mqtt/transcript", "specs/wire"},
+	"specs/judge":              {"internal/verdict/causes", "internal/verdict/record", "internal/base/words", "internal/mqtt/transcript", "specs/wire"},
 
 	// From what a run has seen to its verdicts.
 	"internal/verdict/profile":    {"specs/judge", "specs/wire"},
+	"internal/verdict/causes":     {},
 	"internal/verdict/record":     {"specs/wire"},
 	"internal/verdict/evidence":   {"internal/verdict/record", "specs/wire"},
-	"internal/verdict/assess":     {"internal/verdict/record", "specs/judge", "specs/normative", "specs/wire"},
+	"internal/verdict/assess":     {"internal/verdict/causes", "internal/verdict/record", "specs/judge", "specs/normative", "specs/wire"},
 	"internal/verdict/specreport": {"internal/base/label", "internal/verdict/record", "specs/checkid", "specs/normative", "github.com/onsi/ginkgo/v2/types"},
-	"internal/verdict/grade":      {"internal/verdict/record", "internal/mqtt/protocol", "specs/checkid", "specs/normative", "specs/wire"},
+	"internal/verdict/grade":      {"internal/verdict/causes", "internal/verdict/record", "internal/mqtt/protocol", "specs/checkid", "specs/normative", "specs/wire"},
 	"internal/base/label":         {},
 
 	// What a run may do to a broker.
@@ -56,7 +57,7 @@ var arrows = map[string][]string{
 	"specs":       {"internal/base/label", "internal/base/setup", "github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "specs/wire", "specs/normative", "specs/checkid", "specs/probe", "specs/internal/scenario", "specs/internal/family"},
 
 	// The steps that checks are written in.
-	"specs/internal/family":   {"internal/base/quota", "internal/base/setup", "internal/mqtt/peer", "internal/base/waitlock", "internal/mqtt/grammar", "internal/guard", "specs/wire", "specs/probe", "specs/judge"},
+	"specs/internal/family":   {"internal/verdict/record", "internal/verdict/causes", "internal/base/quota", "internal/base/setup", "internal/mqtt/peer", "internal/base/waitlock", "internal/mqtt/grammar", "internal/guard", "specs/wire", "specs/probe", "specs/judge"},
 	"specs/internal/scenario": {"internal/mqtt/grammar", "internal/base/setup", "github.com/onsi/gomega/...", "specs/wire", "specs/probe"},
 
 	// The reference is written from the standard, not from the suite: two
@@ -78,15 +79,15 @@ var arrows = map[string][]string{
 	"fuzz/script":         {"internal/mqtt/fields", "internal/mqtt/peer", "specs/wire"},
 	"fuzz/play":           {"internal/mqtt/fields", "internal/permit", "internal/mqtt/peer", "internal/mqtt/grammar", "internal/base/sockerr", "fuzz/script", "specs/wire"},
 	"fuzz/generate":       {"fuzz/script", "internal/mqtt/grammar", "specs/wire"},
-	"fuzz/model":          {"internal/verdict/profile", "fuzz/play", "fuzz/script", "internal/mqtt/transcript", "specs/judge", "specs/wire"},
+	"fuzz/model":          {"internal/verdict/causes", "internal/verdict/profile", "fuzz/play", "fuzz/script", "internal/mqtt/transcript", "specs/judge", "specs/wire"},
 	"fuzz/oracle":         {"internal/permit", "internal/mqtt/peer", "internal/mqtt/grammar", "fuzz/model", "fuzz/play", "fuzz/script", "specs/judge", "specs/wire"},
 	"fuzz/internal/trait": {"fuzz/script", "internal/mqtt/transcript", "specs/wire"},
 	"fuzz/shrink":         {"internal/mqtt/fields", "fuzz/internal/trait", "fuzz/script", "specs/wire"},
 	"fuzz/finding":        {"internal/engine/files/stamp", "fuzz/script", "internal/mqtt/fields"},
-	"fuzz/campaign":       {"internal/engine/files/stamp", "internal/permit", "internal/base/stack", "internal/base/waitlock", "fuzz/...", "internal/mqtt/auth", "internal/proc", "specs/wire"},
+	"fuzz/campaign":       {"internal/verdict/causes", "internal/engine/files/stamp", "internal/permit", "internal/base/stack", "internal/base/waitlock", "fuzz/...", "internal/mqtt/auth", "internal/proc", "specs/wire"},
 
-	"internal/engine/soak":        {"internal/base/waitlock", "internal/engine/control", "internal/engine/message", "internal/engine/preflight", "internal/mqtt/protocol", "internal/engine/soak/ledger", "internal/base/words", "reports", "specs/probe", "specs/wire", "golang.org/x/text/..."},
-	"internal/engine/soak/ledger": {"internal/base/words", "specs/wire"},
+	"internal/engine/soak":        {"internal/verdict/causes", "internal/base/waitlock", "internal/engine/control", "internal/engine/message", "internal/engine/preflight", "internal/mqtt/protocol", "internal/engine/soak/ledger", "internal/base/words", "reports", "specs/probe", "specs/wire", "golang.org/x/text/..."},
+	"internal/engine/soak/ledger": {"internal/verdict/causes", "internal/base/words", "specs/wire"},
 
 	// The engine. It knows a broker by its address, and no exit code.
 	"specs/runner":              {"internal/engine/testserver", "internal/mqtt/listener", "internal/verdict/evidence", "internal/engine/reduce", "specs/checkid", "internal/engine/supervisor", "internal/verdict/record", "internal/base/network", "internal/engine/manners", "internal/base/setup", "internal/engine/catalog", "internal/engine/control", "internal/engine/files", "internal/base/layout", "internal/engine/message", "internal/engine/preflight", "internal/proc", "internal/mqtt/protocol", "internal/engine/scheduler", "internal/base/target", "internal/base/version", "reports", "specs/normative", "specs/probe", "specs/wire"},

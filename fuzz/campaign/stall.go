@@ -10,6 +10,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/fuzz/model"
 	"github.com/mqttcheck/mqttcheck/fuzz/play"
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/causes"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -19,7 +20,7 @@ import (
 const stalledNote = "not reported, since the specification sets no time for a delivery: in test case %s a queued message is sent only when another is published"
 
 // losses are the causes that say that a message has not been added to a Session.
-var losses = []string{"lost-message", "lost-on-resume", "shared-lost", "will-missing"}
+var losses = []string{causes.LostMessage, causes.LostOnResume, causes.SharedLost, causes.WillMissing}
 
 // stalls plays a test case that ends with a long wait, publishes further messages, and tells
 // whether these release the message that a sighting misses.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/fuzz/play"
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/causes"
 	"github.com/mqttcheck/mqttcheck/specs/judge"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -33,11 +34,11 @@ type Finding struct {
 // releasedKeys has the key of a finding where it is not the judge's cause. Stored findings
 // are known by their keys.
 var releasedKeys = map[string]string{
-	"stray-delivery":             "unknown-message",
-	"delivery-after-unsubscribe": "undue-delivery",
-	"delivery-after-clean-start": "undue-delivery",
-	"wildcard-matches-dollar":    "undue-delivery",
-	"session-present-denied":     "session-lost",
+	causes.StrayDelivery:            causes.UnknownMessage,
+	causes.DeliveryAfterUnsubscribe: causes.UndueDelivery,
+	causes.DeliveryAfterCleanStart:  causes.UndueDelivery,
+	causes.WildcardMatchesDollar:    causes.UndueDelivery,
+	causes.SessionPresentDenied:     causes.SessionLost,
 }
 
 // packetKeys is the same for the rules that package wire applies to each packet.
@@ -70,7 +71,7 @@ func Judge(log *play.Log, prefix string, p *Profile) []Finding {
 			continue
 		}
 		key := cmp.Or(releasedKeys[v.Cause], v.Cause)
-		if v.Cause == "wrong-acknowledgement" {
+		if v.Cause == causes.WrongAcknowledgement {
 			key = "unanswered-" + strings.ToLower(awaitedInstead(log, v).String())
 		}
 		found.add(v.Client, Finding{Key: key, Text: v.Expected + ", but " + v.Observed, Step: eventOf(log, v).Step, Absence: v.Absence, Violation: &v})

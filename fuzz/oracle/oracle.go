@@ -169,7 +169,7 @@ func unanswered(log *play.Log, stuck int) *judge.Violation {
 	v := &judge.Violation{
 		Statement: "v311/MQTT-3.12.4-1", Client: script.Name(c.Client), Absence: true,
 		Expected: "PINGREQ is answered with PINGRESP", Observed: "no PINGRESP arrived",
-		Marks: []wire.Mark{{Event: wire.EventID(stuck + 1), Role: wire.RoleMissing, Client: script.Name(c.Client), Text: "PINGRESP"}},
+		Marks: []wire.Mark{{Event: wire.EventID(stuck + 1), Role: wire.RoleMissing, Client: script.Name(c.Client), Text: "PINGRESP", Awaited: wire.PINGRESP}},
 	}
 	if c.Version == wire.V5 {
 		v.Statement = "v5/MQTT-3.12.4-1"

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/mqttcheck/mqttcheck/internal/verdict/causes"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -11,10 +12,10 @@ import (
 // 3.10.4, 3.12.4 and 4.3].
 var unanswered = map[wire.Type]rule{
 	wire.CONNACK:  {"unanswered-connack", "MQTT-3.1.4-4", "MQTT-3.1.4-5"},
-	wire.PUBACK:   {"unanswered-puback", "MQTT-3.3.4-1", "MQTT-3.3.4-1"},
-	wire.PUBREC:   {"unanswered-pubrec", "MQTT-3.3.4-1", "MQTT-3.3.4-1"},
-	wire.PUBREL:   {"unanswered-pubrel", "MQTT-4.3.3-1", "MQTT-4.3.3-4"},
-	wire.PUBCOMP:  {"unanswered-pubcomp", "MQTT-4.3.3-2", "MQTT-4.3.3-11"},
+	wire.PUBACK:   {causes.UnansweredPuback, "MQTT-3.3.4-1", "MQTT-3.3.4-1"},
+	wire.PUBREC:   {causes.UnansweredPubrec, "MQTT-3.3.4-1", "MQTT-3.3.4-1"},
+	wire.PUBREL:   {causes.UnansweredPubrel, "MQTT-4.3.3-1", "MQTT-4.3.3-4"},
+	wire.PUBCOMP:  {causes.UnansweredPubcomp, "MQTT-4.3.3-2", "MQTT-4.3.3-11"},
 	wire.SUBACK:   {"unanswered-suback", "MQTT-3.8.4-1", "MQTT-3.8.4-1"},
 	wire.UNSUBACK: {"unanswered-unsuback", "MQTT-3.10.4-4", "MQTT-3.10.4-4"},
 	wire.PINGRESP: {"unanswered-pingresp", "MQTT-3.12.4-1", "MQTT-3.12.4-1"},
@@ -22,7 +23,7 @@ var unanswered = map[wire.Type]rule{
 
 var (
 	unsubackForNothing  = rule{"unanswered-unsuback", "MQTT-3.10.4-5", "MQTT-3.10.4-5"}
-	repeatRefused       = rule{"retransmission-refused", "", "MQTT-4.3.3-10"}
+	repeatRefused       = rule{causes.RetransmissionRefused, "", "MQTT-4.3.3-10"}
 	keptAfterRefusal    = rule{"identifier-not-freed", "", "MQTT-4.3.3-9"}
 	keptAfterPubcomp    = rule{"identifier-not-freed", "", "MQTT-4.3.3-12"}
 	keptAfterPuback     = rule{"identifier-not-freed", "", "MQTT-4.3.2-5"}
@@ -66,7 +67,7 @@ func (j *judge) acknowledgement(c *conn, r *request, ack wire.Ack) {
 	f := finding{on: c, triggers: []place{r.At}, at: r.Answered}
 	if ack.Type != r.Awaits {
 		f.rule = unanswered[r.Awaits]
-		f.cause = "wrong-acknowledgement"
+		f.cause = causes.WrongAcknowledgement
 		f.expected = say("a PUBLISH at QoS %d is answered with %s", r.Publication.Packet.QoS, r.Awaits)
 		f.observed = say("the server sent %s for Packet Identifier %d", ack.Type, ack.ID)
 		j.report(f)
@@ -179,7 +180,7 @@ func (j *judge) missingAnswer(c *conn, r *request) {
 	}
 	j.starved[c.Session] = true
 	j.report(finding{
-		rule: owed, on: c, triggers: []place{r.At}, at: w.At, missing: answerTo(r),
+		rule: owed, on: c, triggers: []place{r.At}, at: w.At, missing: gap{r.Awaits, answerTo(r)},
 		// A full server may leave a CONNECT waiting. Flow control has statements of its own, and
 		// an unanswered PINGREQ shows whatever has stalled the connection.
 		general:  r.Type == wire.CONNECT || c.Excuse < w.At || r.Unacked > 0 || r.Repeat || r.At < c.Accepted || !j.onlySuspect(c, r, w.At),
@@ -218,7 +219,8 @@ func (j *judge) missingPubrel(c *conn) {
 			answer := say("PUBREL with Packet Identifier %d", f.First.Packet.ID)
 			j.starved[c.Session] = true
 			j.report(finding{
-				rule: unanswered[wire.PUBREL], on: c, triggers: []place{f.Acked}, at: w.At, missing: answer, general: f.First.Conn != c,
+				rule: unanswered[wire.PUBREL], on: c, triggers: []place{f.Acked}, at: w.At, missing: gap{wire.PUBREL, answer},
+				general:  f.First.Conn != c,
 				expected: "PUBREC is answered with " + answer, observed: j.nothingCame(f.Acked, w.At),
 			})
 			return

@@ -38,6 +38,11 @@ const Close = wire.DISCONNECT
 // A CONNACK or SUBACK that grants it is proof at once. Otherwise the client has to have waited
 // for the close, since a server may answer some more packets first.
 func (b Breach) Undetected(h wire.History, conn, from int) (Violation, bool) {
+	v, found := b.undetected(h, conn, from)
+	return v.identified(h.Steps), found
+}
+
+func (b Breach) undetected(h wire.History, conn, from int) (Violation, bool) {
 	var sent, served *wire.Step
 	var client string
 	found := func(at *wire.Step, observed string) Violation {
@@ -71,7 +76,10 @@ func (b Breach) Undetected(h wire.History, conn, from int) (Violation, bool) {
 			return found(served, "the server kept the connection open and answered a later PINGREQ"), true
 		default:
 			v := found(s, say("the connection was still open after %s", s.Wait))
-			v.Absence, v.Marks[1] = true, wire.Mark{Event: s.Event, Role: wire.RoleMissing, Client: client, Text: "the close of the connection"}
+			v.Absence = true
+			v.Marks[1] = wire.Mark{
+				Event: s.Event, Role: wire.RoleMissing, Client: client, Text: "the close of the connection", AwaitsClose: true,
+			}
 			return v, true
 		}
 	}

@@ -3,19 +3,20 @@ package judge
 import (
 	"slices"
 
+	"github.com/mqttcheck/mqttcheck/internal/verdict/causes"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
 // Sections 3.1 and 3.2: CONNECT, Session Present, take-over and Keep Alive.
 var (
 	connectMalformed   = rule{"valid-connect-refused", "", "MQTT-3.1.4-5"}
-	connectWillRefused = rule{"will-properties-refused", "", willProperties.v5}
-	presentUnknown     = rule{"session-present-unknown", "MQTT-3.2.2-3", "MQTT-3.2.2-3"}
+	connectWillRefused = rule{causes.WillPropertiesRefused, "", willProperties.v5}
+	presentUnknown     = rule{causes.SessionPresentUnknown, "MQTT-3.2.2-3", "MQTT-3.2.2-3"}
 	presentEnded       = rule{"session-present-ended", "MQTT-3.1.2-6", "MQTT-4.1.0-2"}
-	presentDenied      = rule{"session-present-denied", "MQTT-3.2.2-2", "MQTT-3.2.2-3"}
-	sessionLost        = rule{"session-lost", "MQTT-3.1.2-4", "MQTT-3.1.2-23"}
+	presentDenied      = rule{causes.SessionPresentDenied, "MQTT-3.2.2-2", "MQTT-3.2.2-3"}
+	sessionLost        = rule{causes.SessionLost, "MQTT-3.1.2-4", "MQTT-3.1.2-23"}
 	emptySessionLost   = rule{v311: "3.1.2.4-session-without-content", v5: "MQTT-3.2.2-3"}
-	stateOutlives      = rule{"delivery-after-session-end", "MQTT-3.1.2-6", "MQTT-4.1.0-2"}
+	stateOutlives      = rule{causes.DeliveryAfterSessionEnd, "MQTT-3.1.2-6", "MQTT-4.1.0-2"}
 	takeOverIgnored    = rule{"takeover-ignored", "MQTT-3.1.4-2", "MQTT-3.1.4-3"}
 	keepAliveIgnored   = rule{"keep-alive-ignored", "MQTT-3.1.2-24", "MQTT-3.1.2-22"}
 )
@@ -47,7 +48,7 @@ func (j *judge) connect(c *conn) {
 		f.rule, f.at = connectMalformed, c.Answered
 		f.observed = say("CONNACK has Reason Code 0x%02x, which says that the CONNECT is invalid", c.Connack.Code)
 	case c.Answered == never && c.Ended < c.Cut && c.Ended < j.Restarted && w != nil && slices.ContainsFunc(w.Properties, travels) && !hasPacketLimit(c):
-		f.rule, f.at, f.missing, f.warning = connectWillRefused, c.Ended, "CONNACK", true
+		f.rule, f.at, f.missing, f.warning = connectWillRefused, c.Ended, gap{wire.CONNACK, "CONNACK"}, true
 		f.observed = "the server closed the connection without CONNACK; the will has properties, which are valid"
 	default:
 		return

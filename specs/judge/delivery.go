@@ -4,22 +4,23 @@ import (
 	"slices"
 
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/transcript"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/causes"
 )
 
 // Sections 3.3.2.1, 3.8 and 3.10: which messages a client may get, and at which QoS.
 var (
-	strayDelivery    = rule{"stray-delivery", "MQTT-3.3.2-3", "MQTT-3.3.2-3"}
-	wrongTopic       = rule{"wrong-topic", "MQTT-3.3.2-3", "MQTT-3.3.2-3"}
-	unknownMessage   = rule{"unknown-message", "MQTT-4.5.0-1", "MQTT-4.5.0-1"}
-	undueDelivery    = rule{"undue-delivery", "MQTT-3.3.2-3", "MQTT-3.3.2-3"}
-	dollarMatched    = rule{"wildcard-matches-dollar", "MQTT-4.7.2-1", "MQTT-4.7.2-1"}
-	afterUnsubscribe = rule{"delivery-after-unsubscribe", "MQTT-3.10.4-2", "MQTT-3.10.4-2"}
-	afterCleanStart  = rule{"delivery-after-clean-start", "MQTT-3.1.2-6", "MQTT-3.1.2-4"}
-	ownMessage       = rule{"no-local", "", "MQTT-3.8.3-3"}
-	qosTooHigh       = rule{"qos-too-high", "MQTT-3.8.4-6", "MQTT-3.8.4-8"}
-	sharedQoSTooHigh = rule{"qos-too-high", "", "MQTT-4.8.2-3"}
-	qosTooLow        = rule{"qos-too-low", "MQTT-3.8.4-6", "MQTT-3.8.4-8"}
-	beforeSubscribe  = rule{"delivery-of-earlier-message", "MQTT-3.3.1-12", "MQTT-3.3.1-8"}
+	strayDelivery    = rule{causes.StrayDelivery, "MQTT-3.3.2-3", "MQTT-3.3.2-3"}
+	wrongTopic       = rule{causes.WrongTopic, "MQTT-3.3.2-3", "MQTT-3.3.2-3"}
+	unknownMessage   = rule{causes.UnknownMessage, "MQTT-4.5.0-1", "MQTT-4.5.0-1"}
+	undueDelivery    = rule{causes.UndueDelivery, "MQTT-3.3.2-3", "MQTT-3.3.2-3"}
+	dollarMatched    = rule{causes.WildcardMatchesDollar, "MQTT-4.7.2-1", "MQTT-4.7.2-1"}
+	afterUnsubscribe = rule{causes.DeliveryAfterUnsubscribe, "MQTT-3.10.4-2", "MQTT-3.10.4-2"}
+	afterCleanStart  = rule{causes.DeliveryAfterCleanStart, "MQTT-3.1.2-6", "MQTT-3.1.2-4"}
+	ownMessage       = rule{causes.NoLocal, "", "MQTT-3.8.3-3"}
+	qosTooHigh       = rule{causes.QoSTooHigh, "MQTT-3.8.4-6", "MQTT-3.8.4-8"}
+	sharedQoSTooHigh = rule{causes.QoSTooHigh, "", "MQTT-4.8.2-3"}
+	qosTooLow        = rule{causes.QoSTooLow, "MQTT-3.8.4-6", "MQTT-3.8.4-8"}
+	beforeSubscribe  = rule{causes.DeliveryOfEarlierMessage, "MQTT-3.3.1-12", "MQTT-3.3.1-8"}
 	notReplaced      = rule{v311: "MQTT-3.8.4-3", v5: "MQTT-3.8.4-3"}
 )
 

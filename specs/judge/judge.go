@@ -21,6 +21,7 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/internal/base/words"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/transcript"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -64,6 +65,8 @@ type Violation struct {
 	Statement string
 	// Cause names the rule of the model. It is the same in both versions, and stable.
 	Cause string
+	// Identity is the Cause, with what the server did and the type of the packet concerned.
+	Identity record.Identity
 	// Client is the name of the connection on which it showed.
 	Client string
 	// Expected and Observed are sentences with the values.
@@ -181,10 +184,16 @@ type finding struct {
 	owner              *conn // of a will: its version decides whether the will is due
 	triggers           []place
 	at                 place
-	missing            string // what did not come after at; empty if at is the violation
+	missing            gap // what did not come after at; empty if at is the violation
 	expected, observed string
 	absence            bool
 	general, warning   bool
+}
+
+// gap is a packet that did not arrive.
+type gap struct {
+	packet wire.Type
+	text   string
 }
 
 func (j *judge) report(f finding) {
@@ -192,7 +201,7 @@ func (j *judge) report(f finding) {
 	if cmp.Or(f.owner, f.on).V5() {
 		key = "v5/" + f.v5
 	}
-	absence := f.absence || f.missing != ""
+	absence := f.absence || f.missing.packet != 0
 	k := kind{key, f.cause, f.general}
 	if j.seen[k] || strings.HasSuffix(key, "/") || absence && (j.truncated || f.on.Server.Name != underTest) {
 		return
@@ -204,16 +213,25 @@ func (j *judge) report(f finding) {
 	}
 	slices.Sort(f.triggers)
 	for _, at := range slices.Compact(f.triggers) {
-		if at < never && (at != f.at || f.missing != "") {
+		if at < never && (at != f.at || f.missing.packet != 0) {
 			v.Marks = append(v.Marks, wire.Mark{Event: j.Steps[at].Event, Role: wire.RoleTrigger})
 		}
 	}
 	last := wire.Mark{Event: j.Steps[f.at].Event, Role: wire.RoleViolation}
-	if f.missing != "" {
-		last.Role, last.Client, last.Text = wire.RoleMissing, f.on.Name, f.missing
+	if f.missing.packet != 0 {
+		last.Role = wire.RoleMissing
+		last.Client = f.on.Name
+		last.Text = f.missing.text
+		last.Awaited = f.missing.packet
 	}
 	v.Marks = append(v.Marks, last)
-	j.found = append(j.found, v)
+	j.found = append(j.found, v.identified(j.Steps))
+}
+
+// identified returns the violation with the identity that its marks have in a history.
+func (v Violation) identified(steps []wire.Step) Violation {
+	v.Identity = record.SignsAt(v.Marks, steps).Identity(v.Cause)
+	return v
 }
 
 // own tells whether only the tester uses a topic, or the topics of a filter.

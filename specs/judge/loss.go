@@ -5,17 +5,18 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/transcript"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/causes"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
 // Sections 3.1.2.4, 3.3.4 and 4.5: a message that the server has taken reaches every matching
 // subscription. Only QoS 1 and 2 can be demanded.
 var (
-	lostMessage       = rule{"lost-message", "MQTT-4.5.0-1", "MQTT-4.5.0-1"}
-	lostOffline       = rule{"lost-on-resume", "MQTT-3.1.2-5", "MQTT-4.5.0-1"}
-	overlapQoS        = rule{"overlap-qos", "MQTT-3.3.5-1", "MQTT-3.3.4-2"}
-	overlapIdentifier = rule{"overlap-identifier", "", "MQTT-3.3.4-4"}
-	copyIdentifier    = rule{"overlap-identifier", "", "MQTT-3.3.4-5"}
+	lostMessage       = rule{causes.LostMessage, "MQTT-4.5.0-1", "MQTT-4.5.0-1"}
+	lostOffline       = rule{causes.LostOnResume, "MQTT-3.1.2-5", "MQTT-4.5.0-1"}
+	overlapQoS        = rule{causes.OverlapQoS, "MQTT-3.3.5-1", "MQTT-3.3.4-2"}
+	overlapIdentifier = rule{causes.OverlapIdentifier, "", "MQTT-3.3.4-4"}
+	copyIdentifier    = rule{causes.OverlapIdentifier, "", "MQTT-3.3.4-5"}
 )
 
 const (
@@ -116,7 +117,10 @@ func (j *judge) leisure(m *message, c *conn, since place) (more time.Duration) {
 	return more
 }
 
-func publishOn(m *message) string { return say("PUBLISH on %s", quote(m.Topic.Name)) }
+// publishOn describes the missing delivery of a message. The detail follows its topic.
+func publishOn(m *message, detail string) gap {
+	return gap{wire.PUBLISH, "PUBLISH on " + quote(m.Topic.Name) + detail}
+}
 
 // lost reports a message that a subscription had to bring, if the history shows that it
 // will not come any more.
@@ -135,7 +139,7 @@ func (j *judge) lost(m *message, taken place, s *subscription) {
 	default:
 		return
 	}
-	f.missing = publishOn(m)
+	f.missing = publishOn(m, "")
 	f.expected = say("%s, published at QoS %d, reaches the subscription %s", named(m.Content), m.Packet.QoS, quote(s.Filter))
 	f.general = !j.plain(m, s) || s.Ending < f.at
 	switch c := f.on; {
@@ -230,14 +234,14 @@ func (j *judge) overlap(m *message, taken place, s *subscription, last *delivery
 	}
 	f := finding{rule: overlapQoS, on: w.On, triggers: []place{s.Asked, m.At, last.At}, at: w.At, general: true}
 	if best < want {
-		f.missing = say("%s at QoS %d", publishOn(m), want)
+		f.missing = publishOn(m, say(" at QoS %d", want))
 		f.expected = say("%s arrives at QoS %d, since the subscription %s is among those that match", named(m.Content), want, quote(s.Filter))
 		f.observed = say("it arrives only at QoS %d", best)
 	} else {
 		if f.rule = overlapIdentifier; copies > 1 {
 			f.rule = copyIdentifier
 		}
-		f.missing = say("%s with Subscription Identifier %d", publishOn(m), s.Identifier)
+		f.missing = publishOn(m, say(" with Subscription Identifier %d", s.Identifier))
 		f.expected = say("%s arrives with Subscription Identifier %d, since the subscription %s is among those that match", named(m.Content), s.Identifier, quote(s.Filter))
 		f.observed = say("it arrives %d time(s), and never with that identifier", copies)
 	}

@@ -1,13 +1,16 @@
 package judge
 
-import "github.com/mqttcheck/mqttcheck/internal/mqtt/transcript"
+import (
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/transcript"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/causes"
+)
 
 // Section 4.6: messages of one client with the same topic and QoS keep their order on a
 // subscription that is not shared.
 var (
-	outOfOrder             = rule{"out-of-order", "MQTT-4.6.0-6", "MQTT-4.6.0-5"}
-	retransmittedOutOfTurn = rule{"retransmitted-out-of-order", "MQTT-4.6.0-1", "4.6-server-resend-order"}
-	retransmittedLate      = rule{"retransmitted-after-newer", "MQTT-4.6.0-1", "4.6-server-resend-order"}
+	outOfOrder             = rule{causes.OutOfOrder, "MQTT-4.6.0-6", "MQTT-4.6.0-5"}
+	retransmittedOutOfTurn = rule{causes.RetransmittedOutOfOrder, "MQTT-4.6.0-1", "4.6-server-resend-order"}
+	retransmittedLate      = rule{causes.RetransmittedAfterNewer, "MQTT-4.6.0-1", "4.6-server-resend-order"}
 )
 
 // source is what ordered messages have in common.

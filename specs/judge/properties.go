@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/verdict/causes"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -25,10 +26,10 @@ var (
 	userPropertyLost  = rule{"property-user-property", "", "MQTT-3.3.2-17"}
 	userPropertyOrder = rule{"property-user-property", "", "MQTT-3.3.2-18"}
 	expiryNotReduced  = rule{"property-message-expiry-interval", "", "MQTT-3.3.2-6"}
-	expiredDelivered  = rule{"expired-message", "", "MQTT-3.3.2-5"}
-	identifierMissing = rule{"subscription-identifier-missing", "", "MQTT-3.3.4-3"}
-	identifierForeign = rule{"subscription-identifier-foreign", "", "3.3.4-subscription-id-foreign"}
-	identifierStale   = rule{"subscription-identifier-stale", "", "3.8.4-subscription-ids-removed"}
+	expiredDelivered  = rule{causes.ExpiredMessage, "", "MQTT-3.3.2-5"}
+	identifierMissing = rule{causes.SubscriptionIdentifierMissing, "", "MQTT-3.3.4-3"}
+	identifierForeign = rule{causes.SubscriptionIdentifierForeign, "", "3.3.4-subscription-id-foreign"}
+	identifierStale   = rule{causes.SubscriptionIdentifierStale, "", "3.8.4-subscription-ids-removed"}
 )
 
 // The statements on the properties of messages that take a particular route.

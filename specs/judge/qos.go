@@ -1,16 +1,20 @@
 package judge
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/mqttcheck/mqttcheck/internal/verdict/causes"
+)
 
 // Section 4.3: how often a message comes, and with which DUP flag the first time.
 var (
-	tooManyCopies = rule{"too-many-copies", "MQTT-4.3.3-2", "MQTT-4.3.3-10"}
-	willTwice     = rule{"too-many-copies", "MQTT-3.1.2-10", "MQTT-3.1.2-10"}
-	qos0Twice     = rule{"too-many-copies", "MQTT-4.3.1-1", "MQTT-4.3.1-1"}
-	qos2Again     = rule{"qos2-again", "MQTT-4.3.3-1", "MQTT-4.3.3-6"}
-	dupForwarded  = rule{"dup-first", "MQTT-3.3.1-3", "MQTT-3.3.1-3"}
-	dupFirstQoS1  = rule{"dup-first", "MQTT-4.3.2-1", "MQTT-4.3.2-2"}
-	dupFirstQoS2  = rule{"dup-first", "MQTT-4.3.3-1", "MQTT-4.3.3-2"}
+	tooManyCopies = rule{causes.TooManyCopies, "MQTT-4.3.3-2", "MQTT-4.3.3-10"}
+	willTwice     = rule{causes.TooManyCopies, "MQTT-3.1.2-10", "MQTT-3.1.2-10"}
+	qos0Twice     = rule{causes.TooManyCopies, "MQTT-4.3.1-1", "MQTT-4.3.1-1"}
+	qos2Again     = rule{causes.QoS2Again, "MQTT-4.3.3-1", "MQTT-4.3.3-6"}
+	dupForwarded  = rule{causes.DupFirst, "MQTT-3.3.1-3", "MQTT-3.3.1-3"}
+	dupFirstQoS1  = rule{causes.DupFirst, "MQTT-4.3.2-1", "MQTT-4.3.2-2"}
+	dupFirstQoS2  = rule{causes.DupFirst, "MQTT-4.3.3-1", "MQTT-4.3.3-2"}
 	// Only a comment of section 3.8.4 rules out a duplicate after a downgrade from QoS 2 to 0.
 	downgradedTwice = rule{v311: "MQTT-3.8.4-6", v5: "MQTT-3.8.4-8"}
 )

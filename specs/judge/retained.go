@@ -4,23 +4,24 @@ import (
 	"slices"
 
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/transcript"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/causes"
 )
 
 // Section 3.3.1.3: RETAIN and the retained store. A server may look up retained messages
 // some time after SUBACK, and route or store a message some time after acknowledging it.
 var (
-	retainForwarded  = rule{"retain-flag", "MQTT-3.3.1-9", "MQTT-3.3.1-12"}
-	retainInvented   = rule{"retain-flag", "", "MQTT-3.3.1-13"}
-	retainWill       = rule{"retain-flag", "MQTT-3.1.2-16", "MQTT-3.1.2-14"}
-	retainStored     = rule{"retain-flag", "MQTT-3.3.1-12", "MQTT-3.3.1-8"}
-	retainCleared    = rule{"retain-flag-cleared", "", "MQTT-3.3.1-13"}
-	lookupUnflagged  = rule{"retained-without-flag", "MQTT-3.3.1-8", "3.3.1.3-retained-flag-on-subscribe"}
+	retainForwarded  = rule{causes.RetainFlag, "MQTT-3.3.1-9", "MQTT-3.3.1-12"}
+	retainInvented   = rule{causes.RetainFlag, "", "MQTT-3.3.1-13"}
+	retainWill       = rule{causes.RetainFlag, "MQTT-3.1.2-16", "MQTT-3.1.2-14"}
+	retainStored     = rule{causes.RetainFlag, "MQTT-3.3.1-12", "MQTT-3.3.1-8"}
+	retainCleared    = rule{causes.RetainFlagCleared, "", "MQTT-3.3.1-13"}
+	lookupUnflagged  = rule{causes.RetainedWithoutFlag, "MQTT-3.3.1-8", "3.3.1.3-retained-flag-on-subscribe"}
 	lookupNotNew     = rule{"retained-unwanted", "", "MQTT-3.3.1-10"}
 	lookupNever      = rule{"retained-unwanted", "", "MQTT-3.3.1-11"}
 	lookupShared     = rule{"retained-unwanted", "", "3.8.4-no-retained-for-shared-new"}
 	emptyStored      = rule{"retained-empty", "MQTT-3.3.1-11", "MQTT-3.3.1-7"}
-	retainedReplaced = rule{"retained-stale", "MQTT-3.3.1-5", "MQTT-3.3.1-5"}
-	retainedDeleted  = rule{"retained-stale", "MQTT-3.3.1-10", "MQTT-3.3.1-6"}
+	retainedReplaced = rule{causes.RetainedStale, "MQTT-3.3.1-5", "MQTT-3.3.1-5"}
+	retainedDeleted  = rule{causes.RetainedStale, "MQTT-3.3.1-10", "MQTT-3.3.1-6"}
 	replacedAtQoS0   = rule{v311: "MQTT-3.3.1-7"}
 	lookupTooOften   = rule{"retained-too-often", "MQTT-3.3.1-9", "MQTT-3.3.1-12"}
 )

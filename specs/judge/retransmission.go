@@ -4,15 +4,16 @@ import (
 	"slices"
 
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/transcript"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/causes"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
 // Section 4.4: what was in flight when a Session is resumed.
 var (
-	notRetransmitted    = rule{"not-sent-again", "MQTT-4.4.0-1", "MQTT-4.4.0-1"}
-	pubrelNotSentAgain  = rule{"pubrel-not-sent-again", "MQTT-4.4.0-1", "MQTT-4.4.0-1"}
-	identifierChanged   = rule{"retransmitted-with-new-identifier", "MQTT-4.4.0-1", "MQTT-4.4.0-1"}
-	retransmittedNoDup  = rule{"retransmitted-without-dup", "MQTT-3.3.1-1", "MQTT-3.3.1-1"}
+	notRetransmitted    = rule{causes.NotSentAgain, "MQTT-4.4.0-1", "MQTT-4.4.0-1"}
+	pubrelNotSentAgain  = rule{causes.PubrelNotSentAgain, "MQTT-4.4.0-1", "MQTT-4.4.0-1"}
+	identifierChanged   = rule{causes.RetransmittedWithNewIdentifier, "MQTT-4.4.0-1", "MQTT-4.4.0-1"}
+	retransmittedNoDup  = rule{causes.RetransmittedWithoutDup, "MQTT-3.3.1-1", "MQTT-3.3.1-1"}
 	identifierStillUsed = rule{"identifier-in-flight", "MQTT-2.3.1-4", "MQTT-2.2.1-4"}
 	// MQTT 3.1.1 does not forbid to send a message at QoS 1 again.
 	acknowledgedAgain    = rule{"retransmitted-after-acknowledgement", "", "MQTT-4.4.0-1"}
@@ -102,10 +103,12 @@ func (j *judge) notRetransmitted(c *conn, f *flight, other *delivery) {
 		return
 	}
 	awaited := wire.PUBLISH
-	found.rule, found.missing = notRetransmitted, say("PUBLISH with Packet Identifier %d", id)
+	found.rule = notRetransmitted
+	found.missing = gap{wire.PUBLISH, say("PUBLISH with Packet Identifier %d", id)}
 	if f.Acked < never {
 		awaited = wire.PUBREL
-		found.rule, found.missing = pubrelNotSentAgain, say("PUBREL with Packet Identifier %d", id)
+		found.rule = pubrelNotSentAgain
+		found.missing = gap{wire.PUBREL, say("PUBREL with Packet Identifier %d", id)}
 	}
 	w, waited := c.WaitedIdle(awaited)
 	if !waited || w.At > c.Session.Doubt || !j.overdue(w.Since, w.At, j.ResumeDelay) || j.starved[c.Session] {
@@ -123,7 +126,7 @@ func (j *judge) notRetransmitted(c *conn, f *flight, other *delivery) {
 		found.rule = found.under(droppedByUnsubscribe)
 	}
 	found.at, found.observed = w.At, j.nothingCame(w.Since, w.At)
-	found.expected = say("%s, which was in flight, is sent when the Session is resumed", found.missing)
+	found.expected = say("%s, which was in flight, is sent when the Session is resumed", found.missing.text)
 	j.report(found)
 }
 

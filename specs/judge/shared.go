@@ -4,15 +4,16 @@ import (
 	"slices"
 
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/transcript"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/causes"
 )
 
 // Section 4.8.2: a message for a Shared Subscription goes to one of its Sessions.
 var (
-	sharedTwice        = rule{"shared-twice", "", "4.8.2-one-member-gets-it"}
-	sharedQoS2Moved    = rule{"shared-qos2-moved", "", "MQTT-4.8.2-5"}
+	sharedTwice        = rule{causes.SharedTwice, "", "4.8.2-one-member-gets-it"}
+	sharedQoS2Moved    = rule{causes.SharedQoS2Moved, "", "MQTT-4.8.2-5"}
 	sharedAfterRefusal = rule{"shared-after-refusal", "", "MQTT-4.8.2-6"}
 	sharedQoS2Dropped  = rule{v5: "MQTT-4.8.2-4"}
-	sharedLost         = rule{"shared-lost", "", "4.8.2-one-member-gets-it"}
+	sharedLost         = rule{causes.SharedLost, "", "4.8.2-one-member-gets-it"}
 	sharedLostToOther  = rule{v5: "4.8.2-groups-independent"}
 	sharedLostToPlain  = rule{v5: "4.8.2-shared-and-plain"}
 	sharedLostToGone   = rule{v5: "4.8.2-leave-on-session-end"}
@@ -90,7 +91,7 @@ func (j *judge) groupLosses(m *message, from, taken place) {
 // lostInGroup reports a message that no member has got, if each that the server may have
 // chosen has waited for it.
 func (j *judge) lostInGroup(m *message, from, taken place, group []*filter) {
-	f := finding{rule: sharedLost, triggers: []place{m.At, taken}, missing: publishOn(m), general: true}
+	f := finding{rule: sharedLost, triggers: []place{m.At, taken}, missing: publishOn(m, ""), general: true}
 	var last transcript.Wait
 	for _, member := range group {
 		subs, ok := transcript.During([]*filter{member}, from, never)

@@ -6,13 +6,14 @@ import (
 	"sort"
 
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/transcript"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/causes"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
 // Section 3.3.1.3: what the retained store holds, and that a new subscription gets it.
 var (
-	retainedMissing   = rule{"retained-missing", "MQTT-3.3.1-6", "MQTT-3.3.1-9"}
-	retainedMissingIf = rule{"retained-missing", "", "MQTT-3.3.1-10"}
+	retainedMissing   = rule{causes.RetainedMissing, "MQTT-3.3.1-6", "MQTT-3.3.1-9"}
+	retainedMissingIf = rule{causes.RetainedMissing, "", "MQTT-3.3.1-10"}
 	willNotRetained   = rule{v311: "MQTT-3.1.2-17", v5: "MQTT-3.1.2-15"}
 	notStored         = rule{v311: "MQTT-3.3.1-5", v5: "MQTT-3.3.1-5"}
 )
@@ -134,7 +135,7 @@ func (j *judge) retainedLoss(t *transcript.Topic, s *subscription) {
 		return
 	}
 	f := finding{
-		rule: retainedMissing, on: w.On, triggers: []place{m.At, s.Asked}, at: w.At, missing: publishOn(m) + " with RETAIN 1",
+		rule: retainedMissing, on: w.On, triggers: []place{m.At, s.Asked}, at: w.At, missing: publishOn(m, " with RETAIN 1"),
 		expected: say("the subscription %s receives %s, which is retained", quote(s.Filter), named(m.Content)), observed: j.nothingCame(s.Granted, w.At),
 		general: !shown || seen > s.Asked || s.Of.Wildcard() || j.unusual[s.Conn] || !s.First || m.Will || m.Expires() || len(t.Messages) > 1 ||
 			m.Conn.Closing() < w.At || w.On != s.Conn,

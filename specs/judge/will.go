@@ -4,16 +4,17 @@ import (
 	"slices"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/verdict/causes"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
 // Sections 3.1.2.5, 3.1.3.2.2 and 3.14.4: when a Will Message is published.
 var (
-	willAfterDisconnect = rule{"will-after-disconnect", "MQTT-3.14.4-3", "MQTT-3.14.4-3"}
+	willAfterDisconnect = rule{causes.WillAfterDisconnect, "MQTT-3.14.4-3", "MQTT-3.14.4-3"}
 	willWhileConnected  = rule{"will-while-connected", "MQTT-3.1.2-8", "MQTT-3.1.2-8"}
-	willBeforeDelay     = rule{"will-before-delay", "", "MQTT-3.1.2-8"}
-	willAfterReturn     = rule{"will-after-return", "", "MQTT-3.1.3-9"}
-	willMissing         = rule{"will-missing", "MQTT-3.1.2-8", "MQTT-3.1.2-8"}
+	willBeforeDelay     = rule{causes.WillBeforeDelay, "", "MQTT-3.1.2-8"}
+	willAfterReturn     = rule{causes.WillAfterReturn, "", "MQTT-3.1.3-9"}
+	willMissing         = rule{causes.WillMissing, "MQTT-3.1.2-8", "MQTT-3.1.2-8"}
 	willOnError         = rule{v311: "3.1.2.5-will-on-protocol-error", v5: "3.1.2.5-will-on-server-close"}
 	willOnTakeOver      = rule{v311: "3.1.2.5-will-on-takeover", v5: "3.1.4-takeover-will"}
 )

@@ -123,7 +123,9 @@ func site() string {
 func unexplained(message string) Outcome {
 	o := Outcome{Reason: message, Absence: true, Cause: site()}
 	if s := current.Load(); s != nil {
-		p := s.evidence().latest()
+		e := s.evidence()
+		p := e.latest()
+		o.Identity = e.identity(p)
 		o.Marks = &p.marks
 	}
 	return o

@@ -67,7 +67,8 @@ func redacted(trace *wire.Trace, entry any) any {
 // identifiers are the fields of entries that hold names from the catalogue, and never
 // anything that was sent.
 var identifiers = map[string]bool{
-	"verdict": true, "statement": true, "key": true, "section": true, "evidence": true, "sent": true, "kind": true, "choice": true,
+	"identity": true,
+	"verdict":  true, "statement": true, "key": true, "section": true, "evidence": true, "sent": true, "kind": true, "choice": true,
 	"role": true, "cause": true, "blockedBy": true, "broad": true, "followsFrom": true, "rules": true, "symptom": true,
 }
 

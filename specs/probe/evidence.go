@@ -2,11 +2,13 @@ package probe
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -55,6 +57,19 @@ type proof struct {
 	absence  bool
 	awaited  bool // what is absent was given all the time that the broker is due
 	served   bool // only a close is absent, and the broker has answered instead
+
+	rule string // the kind of assertion, if it is not record.Assertion
+	// lacksMessage tells that one particular message is missing, whichever others have arrived.
+	lacksMessage bool
+}
+
+// identity returns the identity of the violation that a proof shows.
+func (e evidence) identity(p proof) record.Identity {
+	signs := record.SignsAt(p.marks, e.steps)
+	if p.lacksMessage && !signs.Refusal {
+		signs.Sent = ""
+	}
+	return signs.Identity(cmp.Or(p.rule, record.Assertion))
 }
 
 // violation is the proof by packets that the broker should not have sent so.
@@ -93,7 +108,7 @@ func (e evidence) missing(c *Client, kinds []wire.Type, payload string) proof {
 	if payload != "" {
 		what += " with payload " + show(payload)
 	}
-	p := proof{observed: fmt.Sprintf("%s received no %s", c.name, what), absence: true}
+	p := proof{observed: fmt.Sprintf("%s received no %s", c.name, what), absence: true, lacksMessage: payload != ""}
 	at := e.now()
 	if end, ok := e.closedByBroker(c); ok {
 		p.observed = fmt.Sprintf("the broker closed the connection of %s without %s", c.name, what)
@@ -129,7 +144,9 @@ func (e evidence) stillOpen(c *Client) proof {
 		p.marks = append(p.marks, wire.Mark{Event: answer.Event, Role: wire.RoleViolation})
 		p.served = true
 	}
-	p.marks = append(p.marks, wire.Mark{Event: e.now(), Role: wire.RoleMissing, Client: c.name, Text: "the broker closes the connection"})
+	p.marks = append(p.marks, wire.Mark{
+		Event: e.now(), Role: wire.RoleMissing, Client: c.name, Text: "the broker closes the connection", AwaitsClose: true,
+	})
 	return p
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/onsi/gomega/matchers"
 	"github.com/onsi/gomega/types"
 
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -63,21 +64,27 @@ func (c claim) expected() string {
 }
 
 // contrast holds a value that a check has derived against the claim, before what was observed.
-func (c claim) contrast(v any, observed string) string {
+func (c claim) contrast(v any, p proof) proof {
+	rule := record.ValueAssertion
 	subject := "the value is "
 	if list, ok := elements(v); ok && len(list) == 0 {
-		return "there is none; " + observed
+		p.rule = record.ListAssertion
+		p.observed = "there is none; " + p.observed
+		return p
 	} else if len(list) > 1 {
 		subject = "the values are "
+		rule = record.ListAssertion
 	} else if _, count := v.(int); count {
 		subject = "the number is "
 	} else if _, delay := v.(time.Duration); delay {
 		subject = "the delay is "
 	}
-	if code := strings.Trim(show(v), `"`); strings.HasPrefix(code, "0x") && strings.Contains(observed, code) {
-		return observed
+	if code := strings.Trim(show(v), `"`); strings.HasPrefix(code, "0x") && strings.Contains(p.observed, code) {
+		return p
 	}
-	return subject + show(v) + joined(" and should be ", strings.TrimPrefix(c.values(), "including ")) + "; " + observed
+	p.rule = rule
+	p.observed = subject + show(v) + joined(" and should be ", strings.TrimPrefix(c.values(), "including ")) + "; " + p.observed
+	return p
 }
 
 // explain makes the outcome of a claim that does not hold for a value. What cannot be
@@ -110,6 +117,7 @@ func (s *spec) explain(c claim, actual any) Outcome {
 	}
 	return Outcome{
 		Reason: cmp.Or(c.note, c.expected()), Expected: c.expected(), Observed: p.observed, Marks: &p.marks, Absence: p.absence,
+		Identity: e.identity(p),
 	}
 }
 
@@ -191,8 +199,7 @@ func (e evidence) ofList(c claim, list []any) proof {
 	if len(list) > 0 {
 		p = e.lastOf(list[0], p)
 	}
-	p.observed = c.contrast(list, p.observed)
-	return p
+	return c.contrast(list, p)
 }
 
 // instead returns a packet that came in the place of one that a list lacks: one that the
@@ -240,9 +247,7 @@ func (e evidence) ofValue(c claim, v any) proof {
 	case byte, uint16, uint32, string: // a field of that packet, and no count
 		p.absence = p.marks == nil || slices.ContainsFunc(p.marks, func(m wire.Mark) bool { return m.Role == wire.RoleMissing })
 	}
-	p = e.lastOf(v, p)
-	p.observed = c.contrast(v, p.observed)
-	return p
+	return c.contrast(v, e.lastOf(v, p))
 }
 
 // lastOf corrects the proof by the wait that ends a collection of messages, if the value is no

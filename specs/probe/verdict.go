@@ -32,6 +32,8 @@ type Outcome struct {
 	Absence bool `json:"absence,omitempty"`
 	// Cause names the rule or the assertion: the same in every check that has it.
 	Cause string `json:"cause,omitempty"`
+	// Identity is the kind of a violation. Unlike the Cause of an assertion, it is the same in every release.
+	Identity record.Identity `json:"identity,omitzero"`
 	// General tells that the behaviour is wrong, but that the violation of a more exact
 	// statement could explain it.
 	General bool `json:"general,omitempty"`
@@ -46,7 +48,7 @@ func (o Outcome) recorded() record.Outcome {
 	return record.Outcome{
 		Verdict: record.Verdict(o.Verdict), Statement: o.Statement, Cause: o.Cause, Marks: o.Marked(), Absence: o.Absence,
 		General: o.General, Broad: o.Broad, BlockedBy: o.BlockedBy,
-		Reason: o.Reason, Expected: o.Expected, Observed: o.Observed,
+		Reason: o.Reason, Expected: o.Expected, Observed: o.Observed, Identity: o.Identity,
 	}
 }
 
@@ -55,7 +57,7 @@ func outcomeOf(o record.Outcome) Outcome {
 	return Outcome{
 		Verdict: string(o.Verdict), Statement: o.Statement, Cause: o.Cause, Marks: &o.Marks, Absence: o.Absence,
 		General: o.General, Broad: o.Broad, BlockedBy: o.BlockedBy,
-		Reason: o.Reason, Expected: o.Expected, Observed: o.Observed,
+		Reason: o.Reason, Expected: o.Expected, Observed: o.Observed, Identity: o.Identity,
 	}
 }
 

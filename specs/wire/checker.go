@@ -16,6 +16,8 @@ type Violation struct {
 	Observed string `json:"observed,omitempty"`
 	// Event shows the packet in the Trace of its connection.
 	Event EventID `json:"event,omitempty"`
+	// Packet is the type of that packet.
+	Packet Type `json:"packet,omitempty"`
 }
 
 // maxViolations bounds the violations kept of one statement: a hostile broker
@@ -78,6 +80,7 @@ func (c *checker) accuse(rule rule, r Received, expected, observed string) {
 	}
 	c.violations = append(c.violations, Violation{
 		Key: key, Seq: r.Seq, Text: expected + ", but " + observed, Expected: expected, Observed: observed, Event: r.Event,
+		Packet: r.Type,
 	})
 }
 
@@ -98,6 +101,7 @@ func (c *checker) evidence() []string {
 func (c *checker) received(r Received) {
 	for i := len(c.violations) - 1; i >= 0 && c.violations[i].Seq == r.Seq; i-- {
 		c.violations[i].Event = r.Event // its frames were judged before it was whole
+		c.violations[i].Packet = r.Type
 	}
 	switch c.asked {
 	case foreign:

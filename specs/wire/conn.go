@@ -235,7 +235,8 @@ func (c *Conn) write(b []byte) error {
 // TLS as they do it, before); reading goes on. On a connection that has ended it
 // does nothing.
 func (c *Conn) CloseWrite() error {
-	c.trace.step(Step{Kind: StepHalfClosed, Conn: c.index, Event: c.trace.note(c.name, "the client ends its half of the connection (FIN)")})
+	event := c.trace.note(NoteClientClose, c.name, "the client ends its half of the connection (FIN)")
+	c.trace.step(Step{Kind: StepHalfClosed, Conn: c.index, Event: event})
 	if err := closeWrite(c.nc); !errors.Is(err, net.ErrClosed) {
 		return err
 	}
@@ -256,7 +257,7 @@ func (c *Conn) Close() error {
 
 // Reset ends the connection with a reset (RST) where the transport can.
 func (c *Conn) Reset() error {
-	c.traceEnd(StepCut, c.trace.note(c.name, "the client resets the connection (RST)"))
+	c.traceEnd(StepCut, c.trace.note(NoteClientReset, c.name, "the client resets the connection (RST)"))
 	if tcp, ok := underlying(c.nc).(network.Resetter); ok {
 		_ = tcp.SetLinger(0)
 		// Before a layer above can say goodbye.
@@ -269,7 +270,7 @@ func (c *Conn) Reset() error {
 // Stall has the client read nothing until the context is done, but for the packet that it is
 // reading. Close and Reset wait for that too.
 func (c *Conn) Stall(ctx context.Context) {
-	c.trace.step(Step{Kind: StepStalled, Conn: c.index, Event: c.trace.note(c.name, "the client stops reading")})
+	c.trace.step(Step{Kind: StepStalled, Conn: c.index, Event: c.trace.note(NoteRemark, c.name, "the client stops reading")})
 	c.stalled.Store(&ctx)
 }
 

@@ -32,8 +32,10 @@ type Mark struct {
 	// Client and Text say, for RoleMissing, where what did not come.
 	Client string `json:"client,omitempty"`
 	Text   string `json:"text,omitempty"`
-	// Awaited is the type of the missing packet, if the Cause of the violation does not tell it.
+	// Awaited is the type of the missing packet.
 	Awaited Type `json:"awaited,omitempty"`
+	// AwaitsClose tells that the close of the connection is missing, and not a packet.
+	AwaitsClose bool `json:"awaitsClose,omitempty"`
 }
 
 // History is all that happened on the connections of a Trace, in the order in which the
@@ -108,13 +110,13 @@ func (t *Trace) scaled(limit int) int {
 
 // Restarted records that the server was stopped and started again.
 func (t *Trace) Restarted() {
-	t.step(Step{Kind: StepRestarted, Event: t.note("", "the broker is restarted")})
+	t.step(Step{Kind: StepRestarted, Event: t.note(NoteRestart, "", "the broker is restarted")})
 }
 
 // RestartedDurably is Restarted for a restart after which a Session that is present has all
 // its state. It returns the event, which has the text.
 func (t *Trace) RestartedDurably(text string) EventID {
-	event := t.note("", "%s", text)
+	event := t.note(NoteRestart, "", "%s", text)
 	t.step(Step{Kind: StepRestarted, Event: event, Durable: true})
 	return event
 }

@@ -41,7 +41,7 @@ func (c *Conn) read() {
 	if byClient {
 		kind = StepCut
 	}
-	c.traceEnd(kind, c.trace.note(c.name, "%v", describe(err)))
+	c.traceEnd(kind, c.trace.note(endingNote(err), c.name, "%v", describe(err)))
 }
 
 func (c *Conn) signal() {
@@ -65,6 +65,19 @@ func (r counted) Read(b []byte) (int, error) {
 
 // Partial returns how many bytes have come of a packet that is not complete.
 func (c *Conn) Partial() int { return int(c.partial.Load()) }
+
+// endingNote tells which side has ended a connection, and how.
+func endingNote(err error) NoteKind {
+	for _, byClient := range []error{net.ErrClosed, os.ErrDeadlineExceeded, ErrTooMuch, errEnough} {
+		if errors.Is(err, byClient) {
+			return NoteClientClose
+		}
+	}
+	if errors.Is(err, io.EOF) || errors.As(err, &closeFrame{}) {
+		return NoteServerClose
+	}
+	return NoteServerReset
+}
 
 // describe says in words how a connection ended.
 func describe(err error) error {

@@ -65,7 +65,22 @@ type Event struct {
 	Text   string
 	Bytes  []byte
 	Size   int // size of the packet as it is shown; Bytes may be only its beginning
+
+	Note NoteKind // empty for a packet
 }
+
+// NoteKind says what an event is that is not a packet.
+type NoteKind string
+
+// The kinds of notes.
+const (
+	NoteRemark      NoteKind = "remark" // only a text for the reader
+	NoteClientClose NoteKind = "client-close"
+	NoteClientReset NoteKind = "client-reset"
+	NoteServerClose NoteKind = "server-close"
+	NoteServerReset NoteKind = "server-reset" // or the connection broke in another way
+	NoteRestart     NoteKind = "restart"
+)
 
 // NewTrace returns an empty trace that begins now.
 func NewTrace() *Trace { return NewPrivateTrace(Privacy{}) }
@@ -126,15 +141,15 @@ func (t *Trace) enter(event func() Event) EventID {
 }
 
 // Note adds a remark, such as that nothing came for a while.
-func (t *Trace) Note(client, format string, args ...any) { t.note(client, format, args...) }
+func (t *Trace) Note(client, format string, args ...any) { t.note(NoteRemark, client, format, args...) }
 
-func (t *Trace) note(client, format string, args ...any) EventID {
+func (t *Trace) note(kind NoteKind, client, format string, args ...any) EventID {
 	if t == nil {
 		return 0
 	}
 	// It is cut only when it has been redacted: a part of a secret is not recognised.
 	text := short(fmt.Sprintf(format, args...), maxEventBytes)
-	return t.enter(func() Event { return Event{Client: client, Dir: "note", Text: t.Redact(text)}.bounded() })
+	return t.enter(func() Event { return Event{Client: client, Dir: "note", Note: kind, Text: t.Redact(text)}.bounded() })
 }
 
 // Keep has the marked events shown, with those around them, however long the trace is.
@@ -194,7 +209,7 @@ func (t *Trace) Events() []Event {
 	var before EventID
 	for _, e := range t.worthShowing() {
 		if n := e.id - before - 1; n > 0 {
-			list = append(list, Event{At: e.at, Dir: "note", Text: fmt.Sprintf("%d more events", n)})
+			list = append(list, Event{At: e.at, Dir: "note", Note: NoteRemark, Text: fmt.Sprintf("%d more events", n)})
 		}
 		shown := e.event()
 		shown.Node = t.nodeOf(shown.Client, e.id)
@@ -216,12 +231,14 @@ func (t *Trace) MarshalJSON() ([]byte, error) {
 		Text   string  `json:"text"`
 		Hex    string  `json:"hex"`
 		Size   int     `json:"size"`
+
+		Note NoteKind `json:"note,omitempty"`
 	}
 	list := []event{}
 	for _, e := range t.Events() {
 		list = append(list, event{
 			N: e.ID, Ms: float64(e.At.Microseconds()) / 1000, Client: e.Client, Node: e.Node, Dir: e.Dir,
-			Type: e.Type, Text: e.Text, Hex: hex.EncodeToString(e.Bytes), Size: e.Size,
+			Type: e.Type, Text: e.Text, Hex: hex.EncodeToString(e.Bytes), Size: e.Size, Note: e.Note,
 		})
 	}
 	return json.Marshal(list)

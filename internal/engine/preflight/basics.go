@@ -147,7 +147,7 @@ func (t *trial) joinedPackets() probe.Support {
 	if _, came := c.await(t.target.Timeout+t.grace(), ofType(answers[1])); came {
 		return works()
 	}
-	return t.missing(c, answers[1].String(), fault{
+	return t.missing(c, answers[1], "", fault{
 		statement: t.key("v311/MQTT-7.1.1-1", "v5/2.1.4-split-and-joined-packets"),
 		expected:  "a PINGREQ and a SUBSCRIBE that are sent in one write are both answered",
 		observed:  "of two packets in one write, only the first is answered",

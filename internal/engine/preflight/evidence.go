@@ -91,13 +91,15 @@ func (t *trial) wrongClose(c *client, f fault) probe.Support {
 	return unknown("the client cannot read what the broker sends")
 }
 
-// missing reports the fault that a packet has not arrived by now.
-func (t *trial) missing(c *client, packet string, f fault) probe.Support {
+// missing reports the fault that a packet has not arrived by now. The detail follows its type in the trace.
+func (t *trial) missing(c *client, packet wire.Type, detail string, f fault) probe.Support {
 	if slices.ContainsFunc(t.clients, (*client).overloaded) {
 		return disconnected
 	}
 	steps := t.trace.History().Steps
-	return t.broken(c, f, wire.Mark{Event: steps[len(steps)-1].Event, Role: wire.RoleMissing, Client: c.name, Text: packet})
+	return t.broken(c, f, wire.Mark{
+		Event: steps[len(steps)-1].Event, Role: wire.RoleMissing, Client: c.name, Text: packet.String() + detail, Awaited: packet,
+	})
 }
 
 // A route is a message and the subscription that has to deliver it.
@@ -121,7 +123,7 @@ func (t *trial) lost(c *client, r route, f fault) probe.Support {
 		return unknown("the broker refuses the message")
 	}
 	f.triggers = append(f.triggers, r.subscription, r.message)
-	support := t.missing(c, "PUBLISH on "+words.Quote(r.topic), f)
+	support := t.missing(c, wire.PUBLISH, " on "+words.Quote(r.topic), f)
 	if min(r.subscription.qos, r.message.qos) == 0 {
 		t.evidence = nil
 	}
@@ -141,6 +143,7 @@ func (t *trial) broken(c *client, f fault, last wire.Mark) probe.Support {
 	t.evidence = &record.Trial{
 		Version: probe.Prefix(t.version), Statement: f.statement, Expected: f.expected, Observed: c.name + ": " + f.observed,
 		Marks: marks, Trace: record.Events(t.trace),
+		Identity: record.SignsAt(marks, t.trace.History().Steps).Identity(""), // addTrial knows the rule
 	}
 	return probe.Support{State: probe.Broken, Statement: f.statement, Seen: f.observed}
 }
@@ -148,6 +151,7 @@ func (t *trial) broken(c *client, f fault, last wire.Mark) probe.Support {
 // addTrial keeps the evidence for a broken feature.
 func (o *Profile) addTrial(f probe.Feature, evidence record.Trial) {
 	evidence.Feature = string(f)
+	evidence.Identity.Rule = record.BrokenFeature(evidence.Feature)
 	o.Trials = append(o.Trials, evidence)
 	slices.SortFunc(o.Trials, func(a, b record.Trial) int {
 		return cmp.Or(cmp.Compare(a.Version, b.Version), cmp.Compare(a.Feature, b.Feature))

@@ -105,9 +105,9 @@ func (t *trial) flowAtQoS2(pub, sub *client, ack wire.Received) probe.Support {
 		return t.wrongPacket(pub, ack, noPubrec)
 	case ack.Type != wire.PUBREC && t.neverSends(pub, acknowledges):
 		noPubrec.observed = "a PUBLISH at QoS 2 is not acknowledged"
-		return t.missing(pub, "PUBREC", noPubrec)
+		return t.missing(pub, wire.PUBREC, "", noPubrec)
 	case t.neverReleases(sub):
-		return t.missing(sub, "PUBREL", fault{
+		return t.missing(sub, wire.PUBREL, "", fault{
 			statement: t.key("v311/MQTT-4.3.3-1", "v5/MQTT-4.3.3-4"),
 			expected:  "the PUBREC of a subscriber is answered with PUBREL",
 			observed:  "PUBREC is not answered with PUBREL",

@@ -130,8 +130,13 @@ func (j *job) marksOf(p *replay.Played) (marks []wire.Mark) {
 		gap := wire.Mark{Event: failed.Event, Role: wire.RoleMissing, Client: history.Conns[conn].Name, Text: assertion.Want.Type.String()}
 		if assertion.Want.Type == fields.Close {
 			gap.Text = "the broker closes the connection"
+			gap.AwaitsClose = true
 		} else if i := slices.IndexFunc(j.outcome.Marks, func(m wire.Mark) bool { return m.Role == wire.RoleMissing }); i >= 0 {
-			gap.Text, gap.Awaited = j.outcome.Marks[i].Text, j.outcome.Marks[i].Awaited
+			gap.Text = j.outcome.Marks[i].Text
+			gap.Awaited = j.outcome.Marks[i].Awaited
+			gap.AwaitsClose = j.outcome.Marks[i].AwaitsClose
+		} else {
+			gap.Awaited = assertion.Want.Type
 		}
 		marks = append(marks, gap)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/internal/base/words"
 	"github.com/mqttcheck/mqttcheck/internal/engine/soak/ledger"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/causes"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -231,7 +232,7 @@ func (p *publisher) refused(f *flight, ack wire.Ack, e ledger.Event) {
 		again := f.last
 		again.Role, e.Role = wire.RoleTrigger, wire.RoleViolation
 		p.run.add(&ledger.Violation{
-			Statement: "v5/MQTT-4.3.3-10", Cause: "retransmission-refused", Times: 1,
+			Statement: "v5/MQTT-4.3.3-10", Cause: causes.RetransmissionRefused, Times: 1,
 			Expected: "a retransmitted PUBLISH at QoS 2 is acknowledged like the first", Observed: "PUBREC has " + code,
 			Trace: ledger.Trace(append([]ledger.Event{again, e}, p.cell.ledger.Packets(f.id)...)...),
 		})
@@ -254,12 +255,12 @@ func (p *publisher) unanswered(now time.Duration) *ledger.Violation {
 		return nil
 	}
 	f := p.flights[i]
-	statement, cause, request := "MQTT-3.3.4-1", "unanswered-puback", wire.PUBLISH
+	statement, cause, request := "MQTT-3.3.4-1", causes.UnansweredPuback, wire.PUBLISH
 	switch f.awaits() {
 	case wire.PUBREC:
-		cause = "unanswered-pubrec"
+		cause = causes.UnansweredPubrec
 	case wire.PUBCOMP:
-		statement, cause, request = "MQTT-4.3.3-2", "unanswered-pubcomp", wire.PUBREL
+		statement, cause, request = "MQTT-4.3.3-2", causes.UnansweredPubcomp, wire.PUBREL
 		if p.version == wire.V5 {
 			statement = "MQTT-4.3.3-11"
 		}

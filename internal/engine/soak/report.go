@@ -14,6 +14,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/engine/control"
 	"github.com/mqttcheck/mqttcheck/internal/engine/soak/ledger"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/protocol"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/causes"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -154,20 +155,20 @@ func (r *run) observations(s survey, drained bool) []reports.Observation {
 
 // titles say what the broker did, where its marked packets alone would suggest something else.
 var titles = map[string]string{
-	"lost-message":    "The broker loses acknowledged messages",
-	"shared-lost":     "The broker delivers an acknowledged message to no member of a Shared Subscription",
-	"late-message":    "The broker holds messages back although their subscriber is idle",
-	"unknown-message": "The broker delivers a message that nobody has published",
-	"stray-delivery":  "The broker delivers a message to a client that has not subscribed to its topic",
-	"wrong-topic":     "The broker delivers a message on another topic than its own",
-	"session-lost":    "The broker loses Sessions",
+	causes.LostMessage:    "The broker loses acknowledged messages",
+	causes.SharedLost:     "The broker delivers an acknowledged message to no member of a Shared Subscription",
+	"late-message":        "The broker holds messages back although their subscriber is idle",
+	causes.UnknownMessage: "The broker delivers a message that nobody has published",
+	causes.StrayDelivery:  "The broker delivers a message to a client that has not subscribed to its topic",
+	causes.WrongTopic:     "The broker delivers a message on another topic than its own",
+	causes.SessionLost:    "The broker loses Sessions",
 }
 
 var hints = map[string]string{
-	"lost-message":    lossHint,
-	"shared-lost":     lossHint,
-	"unknown-message": "Look for a buffer that is reused before it is written.",
-	"late-message":    "Look for a path that frees send quota, queues a message or resumes a Session, and does not start sending.",
+	causes.LostMessage:    lossHint,
+	causes.SharedLost:     lossHint,
+	causes.UnknownMessage: "Look for a buffer that is reused before it is written.",
+	"late-message":        "Look for a path that frees send quota, queues a message or resumes a Session, and does not start sending.",
 }
 
 const lossHint = "Check that the broker queues at least --backlog messages for a Session. If all losses met a fault, look at what " +
@@ -212,9 +213,9 @@ func (r *run) findings() (list []reports.Fault) {
 	slices.SortFunc(r.violations, func(a, b *ledger.Violation) int {
 		return cmp.Or(cmp.Compare(a.Cause, b.Cause), clearestFirst(a, b))
 	})
-	reorders := slices.ContainsFunc(r.violations, func(v *ledger.Violation) bool { return v.Cause == "out-of-order" })
+	reorders := slices.ContainsFunc(r.violations, func(v *ledger.Violation) bool { return v.Cause == causes.OutOfOrder })
 	for _, v := range r.violations {
-		if reorders && v.Cause == "retransmitted-out-of-order" {
+		if reorders && v.Cause == causes.RetransmittedOutOfOrder {
 			continue // their first attempts were probably out of order too
 		}
 		private := r.privacy()

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/engine/soak/ledger"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/causes"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -158,7 +159,7 @@ func (c *client) lost(l *link) {
 	})
 }
 
-const sessionLost = "session-lost"
+const sessionLost = causes.SessionLost
 
 // sessionStatements demand that a Session is stored.
 var sessionStatements = map[wire.Version]string{wire.V311: "v311/MQTT-3.1.2-4", wire.V5: "v5/MQTT-3.1.2-23"}

@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/mqttcheck/mqttcheck/internal/verdict/causes"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/judge"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -76,7 +77,7 @@ func Scenario(h History) (violations []record.Outcome) {
 // Outcome restates a violation of the judge.
 func Outcome(v judge.Violation) record.Outcome {
 	o := record.Outcome{
-		Verdict: record.Fail, Statement: v.Statement, Cause: v.Cause, Marks: v.Marks,
+		Verdict: record.Fail, Statement: v.Statement, Cause: v.Cause, Marks: v.Marks, Identity: v.Identity,
 		Absence: v.Absence, General: v.General, Broad: v.Broad,
 		Expected: v.Expected, Observed: v.Client + ": " + v.Observed, Reason: v.Client + ": " + v.Expected + ", but " + v.Observed,
 	}
@@ -91,6 +92,7 @@ func Malformed(client string, v wire.Violation) record.Outcome {
 	return record.Outcome{
 		Verdict: record.Fail, Statement: v.Key, Cause: record.PacketFormat, Reason: client + ": " + v.Text,
 		Expected: v.Expected, Observed: client + ": " + v.Observed, Marks: []wire.Mark{{Event: v.Event, Role: wire.RoleViolation}},
+		Identity: record.MalformedIdentity(v),
 	}
 }
 
@@ -173,9 +175,10 @@ func (h History) doubtAcrossNodes(outcomes []record.Outcome) []record.Outcome {
 // aboutDeliveryOptions are the causes that concern how a message is delivered. A scenario's subject is
 // about whether packets are accepted and where messages go, so these are no evidence against it.
 var aboutDeliveryOptions = []string{
-	"qos-too-high", "qos-too-low", "overlap-qos", "overlap-identifier", "dup-first", "retransmitted-without-dup", "out-of-order",
-	"retain-flag", "retain-flag-cleared", "retained-without-flag", "no-local",
-	"subscription-identifier-missing", "subscription-identifier-foreign", "subscription-identifier-stale",
+	causes.QoSTooHigh, causes.QoSTooLow, causes.OverlapQoS, causes.OverlapIdentifier, causes.DupFirst,
+	causes.RetransmittedWithoutDup, causes.OutOfOrder,
+	causes.RetainFlag, causes.RetainFlagCleared, causes.RetainedWithoutFlag, causes.NoLocal,
+	causes.SubscriptionIdentifierMissing, causes.SubscriptionIdentifierForeign, causes.SubscriptionIdentifierStale,
 }
 
 // pointToSubject proposes the subject of a scenario as the narrower statement of a violation. Package

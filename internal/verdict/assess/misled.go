@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/mqttcheck/mqttcheck/internal/verdict/causes"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -34,12 +35,12 @@ func (f misleadingFault) misleads(o record.Outcome, subject string) bool {
 var misleadingFaults = []misleadingFault{
 	// Checks rely on it that a message with RETAIN 0, such as a sentinel, leaves nothing behind.
 	{
-		cause: "retain-flag", statements: []string{"v311/MQTT-3.3.1-12", "v311/MQTT-3.1.2-16", "v5/MQTT-3.3.1-8", "v5/MQTT-3.1.2-14"},
+		cause: causes.RetainFlag, statements: []string{"v311/MQTT-3.3.1-12", "v311/MQTT-3.1.2-16", "v5/MQTT-3.3.1-8", "v5/MQTT-3.1.2-14"},
 		sections: []string{""},
 	},
 	// Checks of acknowledgements, Packet Identifiers and flow control rely on the QoS.
 	{
-		cause: "qos-too-low", statements: []string{"v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"},
+		cause: causes.QoSTooLow, statements: []string{"v311/MQTT-3.8.4-6", "v5/MQTT-3.8.4-8"},
 		related: []string{
 			"v311/MQTT-3.1.2-9", "v311/MQTT-3.3.1-5", "v311/MQTT-3.3.5-1", "v311/4.3-independent-receivers",
 			"v5/MQTT-3.1.2-9", "v5/MQTT-3.3.1-5", "v5/MQTT-3.3.4-2", "v5/MQTT-4.8.2-3",

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/mqttcheck/mqttcheck/internal/verdict/causes"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 )
@@ -88,7 +89,7 @@ func faultOf(d *Decision) fault {
 	case lostMessage:
 		f.reach |= notRetransmitted
 	}
-	if cmp.Or(d.Symptom, d.Cause) == "qos-too-low" { // at QoS 0 a Session need not keep the message
+	if cmp.Or(d.Symptom, d.Cause) == causes.QoSTooLow { // at QoS 0 a Session need not keep the message
 		f.reach |= notRetransmitted
 	}
 	for _, row := range reaches {

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/mqttcheck/mqttcheck/internal/verdict/causes"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -32,24 +34,48 @@ const (
 
 // harmOfCause has the causes of the judge whose harm the marked packet does not tell.
 var harmOfCause = map[string]harm{
-	"lost-message": lostMessage, "lost-on-resume": lostMessage | notRetransmitted,
-	"shared-lost": lostMessage, "will-missing": lostMessage,
-	"retained-missing": lostMessage, "not-sent-again": notRetransmitted, "pubrel-not-sent-again": notRetransmitted,
-	"unanswered-pubrel": notRetransmitted | wrongAnswer,
+	causes.LostMessage:        lostMessage,
+	causes.LostOnResume:       lostMessage | notRetransmitted,
+	causes.SharedLost:         lostMessage,
+	causes.WillMissing:        lostMessage,
+	causes.RetainedMissing:    lostMessage,
+	causes.NotSentAgain:       notRetransmitted,
+	causes.PubrelNotSentAgain: notRetransmitted,
+	causes.UnansweredPubrel:   notRetransmitted | wrongAnswer,
 
-	"stray-delivery": undueMessage, "undue-delivery": undueMessage, "wrong-topic": undueMessage, "no-local": undueMessage,
-	"delivery-after-unsubscribe": undueMessage, "delivery-after-clean-start": undueMessage, "wildcard-matches-dollar": undueMessage,
-	"delivery-of-earlier-message": undueMessage, "retained-stale": undueMessage, "shared-twice": undueMessage,
-	"will-before-delay": undueMessage, "will-after-return": undueMessage, "will-after-disconnect": undueMessage,
-	"delivery-after-session-end": undueMessage, "expired-message": undueMessage, "too-many-copies": undueMessage,
+	causes.StrayDelivery:            undueMessage,
+	causes.UndueDelivery:            undueMessage,
+	causes.WrongTopic:               undueMessage,
+	causes.NoLocal:                  undueMessage,
+	causes.DeliveryAfterUnsubscribe: undueMessage,
+	causes.DeliveryAfterCleanStart:  undueMessage,
+	causes.WildcardMatchesDollar:    undueMessage,
+	causes.DeliveryOfEarlierMessage: undueMessage,
+	causes.RetainedStale:            undueMessage,
+	causes.SharedTwice:              undueMessage,
+	causes.WillBeforeDelay:          undueMessage,
+	causes.WillAfterReturn:          undueMessage,
+	causes.WillAfterDisconnect:      undueMessage,
+	causes.DeliveryAfterSessionEnd:  undueMessage,
+	causes.ExpiredMessage:           undueMessage,
+	causes.TooManyCopies:            undueMessage,
 
-	"qos-too-high": wrongQoS, "qos-too-low": wrongQoS, "overlap-qos": wrongQoS | lostMessage,
-	"dup-first": wrongDup, "retransmitted-without-dup": wrongDup,
-	"retain-flag": wrongRetain | undueMessage, "retain-flag-cleared": wrongRetain, "retained-without-flag": wrongRetain,
-	"out-of-order": wrongOrder, "retransmitted-out-of-order": wrongOrder, "retransmitted-after-newer": wrongOrder,
+	causes.QoSTooHigh:              wrongQoS,
+	causes.QoSTooLow:               wrongQoS,
+	causes.OverlapQoS:              wrongQoS | lostMessage,
+	causes.DupFirst:                wrongDup,
+	causes.RetransmittedWithoutDup: wrongDup,
+	causes.RetainFlag:              wrongRetain | undueMessage,
+	causes.RetainFlagCleared:       wrongRetain,
+	causes.RetainedWithoutFlag:     wrongRetain,
+	causes.OutOfOrder:              wrongOrder,
+	causes.RetransmittedOutOfOrder: wrongOrder,
+	causes.RetransmittedAfterNewer: wrongOrder,
 
-	"subscription-identifier-missing": wrongIdentifier, "subscription-identifier-foreign": wrongIdentifier,
-	"subscription-identifier-stale": wrongIdentifier, "overlap-identifier": wrongIdentifier | lostMessage,
+	causes.SubscriptionIdentifierMissing: wrongIdentifier,
+	causes.SubscriptionIdentifierForeign: wrongIdentifier,
+	causes.SubscriptionIdentifierStale:   wrongIdentifier,
+	causes.OverlapIdentifier:             wrongIdentifier | lostMessage,
 }
 
 // harm returns what the violation may do, as exactly as its cause and its marks tell.
@@ -69,6 +95,9 @@ func (d *Decision) harm() harm {
 	}
 	var h harm
 	if i := slices.IndexFunc(d.Marks, func(m wire.Mark) bool { return m.Role == wire.RoleMissing }); i >= 0 {
+		if standsAlone(d.Cause) {
+			return notClosed
+		}
 		switch d.Marks[i].Awaited {
 		case wire.PUBLISH:
 			h = lostMessage
@@ -91,4 +120,10 @@ func (d *Decision) harm() harm {
 		return wrongGrant
 	}
 	return h | wrongAnswer
+}
+
+// standsAlone tells whether a missing packet with this cause is not compared with other missing packets.
+func standsAlone(cause string) bool {
+	ofTrial := strings.HasPrefix(cause, record.BrokenFeature(""))
+	return ofTrial || cause == causes.RestartLosesState || cause == causes.RestartChangesRetained || cause == causes.WillPropertiesRefused
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/mqttcheck/mqttcheck/internal/verdict/causes"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/checkid"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
@@ -62,8 +63,8 @@ func trialSheet(t record.Trial) *sheet {
 			ID: checkid.Profile(t.Version, t.Feature), Name: "the profile's trial of " + t.Feature, Cites: []string{t.Statement},
 		},
 		Outcomes: []record.Outcome{{
-			Verdict: record.Fail, Cause: "broken-" + t.Feature, Rules: []record.Rule{BrokenFeature},
-			Expected: t.Expected, Observed: t.Observed, Marks: t.Marks,
+			Verdict: record.Fail, Cause: record.BrokenFeature(t.Feature), Rules: []record.Rule{BrokenFeature},
+			Expected: t.Expected, Observed: t.Observed, Marks: t.Marks, Identity: t.Identity,
 		}},
 		Traits: []string{t.Version}, Trace: t.Trace,
 	}, profileTrial)
@@ -158,7 +159,7 @@ func (g grading) lateWill() {
 	}
 	for _, s := range g.sheets {
 		for _, d := range s.decisions() {
-			if d.Cause == "will-missing" && d.Verdict.IsViolation() {
+			if d.Cause == causes.WillMissing && d.Verdict.IsViolation() {
 				d.change(LateWill, record.Inconclusive, d.Statement)
 				d.BlockedBy, d.Reason = late, "the broker publishes wills late, so the wait may have been too short: "+d.Reason
 			}

@@ -23,7 +23,7 @@ const (
 func formatOutcomes(packets []wire.Violation) (list []record.Outcome) {
 	for _, same := range grouped(packets, func(v wire.Violation) string { return v.Key }) {
 		o := record.Outcome{
-			Verdict: record.Fail, Statement: same[0].Key,
+			Verdict: record.Fail, Statement: same[0].Key, Identity: record.MalformedIdentity(same[0]),
 			Expected: cmp.Or(same[0].Expected, "every packet from the broker keeps the rule"),
 		}
 		var observed []string

@@ -38,6 +38,8 @@ type Outcome struct {
 	// Cause names the rule of the judge, or the place of the assertion.
 	Cause string      `json:"cause,omitempty"`
 	Marks []wire.Mark `json:"marks,omitempty"`
+	// Identity is set for every violation.
+	Identity Identity `json:"identity,omitzero"`
 	// Symptom is, for an assertion, the rule of the judge that the same behaviour violates, if any.
 	Symptom string `json:"symptom,omitempty"`
 	// Absence tells that something did not arrive in time. A second attempt has to confirm that.

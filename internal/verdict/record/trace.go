@@ -17,6 +17,8 @@ type Event struct {
 	Text   string       `json:"text"`
 	Hex    string       `json:"hex"`
 	Size   int          `json:"size"`
+
+	Note wire.NoteKind `json:"note,omitempty"`
 }
 
 // Events returns the redacted events of a trace. Call Trace.Keep with the marks first.
@@ -25,7 +27,7 @@ func Events(trace *wire.Trace) []Event {
 	for _, e := range trace.Events() {
 		list = append(list, Event{
 			N: e.ID, Ms: float64(e.At.Microseconds()) / 1000, Client: e.Client, Node: e.Node, Dir: e.Dir,
-			Type: e.Type, Text: e.Text, Hex: hex.EncodeToString(e.Bytes), Size: e.Size,
+			Type: e.Type, Text: e.Text, Hex: hex.EncodeToString(e.Bytes), Size: e.Size, Note: e.Note,
 		})
 	}
 	return list

@@ -9,6 +9,7 @@ type Trial struct {
 	Statement string      `json:"statement"`
 	Expected  string      `json:"expected"`
 	Observed  string      `json:"observed"`
+	Identity  Identity    `json:"identity,omitzero"`
 	Marks     []wire.Mark `json:"marks"`
 	Trace     []Event     `json:"trace"`
 }

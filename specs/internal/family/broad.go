@@ -3,6 +3,7 @@ package family
 import (
 	"slices"
 
+	"github.com/mqttcheck/mqttcheck/internal/verdict/causes"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
 
@@ -11,8 +12,8 @@ import (
 
 // wrongFlags are the causes of the judge, and the statements of packet rules, that are about such a flag.
 var wrongFlags = []string{
-	"session-present-unknown", "session-present-denied", "v311/MQTT-3.2.2-1", "v5/MQTT-3.2.2-2",
-	"dup-first", "retransmitted-without-dup", "qos-too-high",
+	causes.SessionPresentUnknown, causes.SessionPresentDenied, "v311/MQTT-3.2.2-1", "v5/MQTT-3.2.2-2",
+	causes.DupFirst, causes.RetransmittedWithoutDup, causes.QoSTooHigh,
 }
 
 func isWrongFlag(o probe.Outcome) bool {

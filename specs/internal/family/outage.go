@@ -6,6 +6,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/verdict/causes"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -187,7 +189,7 @@ func (p *play) dropAll() {
 }
 
 // ofState tells whether a violation is about what the server has, and not the form of a packet.
-func ofState(o probe.Outcome) bool { return o.Cause != "packet-format" }
+func ofState(o probe.Outcome) bool { return o.Cause != record.PacketFormat }
 
 func (e *explorer) ofRetained(r *result) bool {
 	return slices.ContainsFunc(r.scenario, func(t int) bool { return e.tokens[t].id == retainedAcross })
@@ -204,11 +206,12 @@ func (e *explorer) charged(r *result, o probe.Outcome, restart wire.EventID) pro
 	o.Expected = "after a restart as without one, " + o.Expected
 	switch {
 	case e.ofRetained(r):
-		o.Cause = "restart-changes-retained"
+		o.Cause = causes.RestartChangesRetained
 	case marks[len(marks)-1].Role == wire.RoleMissing:
-		o.Statement, o.Cause = keptState[e.b.Version], "restart-loses-state"
+		o.Statement, o.Cause = keptState[e.b.Version], causes.RestartLosesState
 	default:
 		o.Statement, o.Cause = keptState[e.b.Version], "restart-changes-state"
 	}
+	o.Identity.Rule = o.Cause
 	return o
 }

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/mqttcheck/mqttcheck/internal/base/waitlock"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/causes"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
 
@@ -20,7 +21,7 @@ type store struct {
 // roomyTopics is for how many further topics a store has room that scenarios do not fill.
 const roomyTopics = 64
 
-func missesRetained(o probe.Outcome) bool { return o.General && o.Cause == "retained-missing" }
+func missesRetained(o probe.Outcome) bool { return o.General && o.Cause == causes.RetainedMissing }
 
 // smallStore retains many messages, once, and tells whether the first or the last is missing.
 func (e *explorer) smallStore(t *ticket) bool {

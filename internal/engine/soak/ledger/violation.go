@@ -3,6 +3,7 @@ package ledger
 import (
 	"slices"
 
+	"github.com/mqttcheck/mqttcheck/internal/verdict/causes"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -13,19 +14,19 @@ type rule struct {
 }
 
 var (
-	lostMessage            = rule{cause: "lost-message", v311: "MQTT-4.5.0-1", v5: "MQTT-4.5.0-1"}
+	lostMessage            = rule{cause: causes.LostMessage, v311: "MQTT-4.5.0-1", v5: "MQTT-4.5.0-1"}
 	lateMessage            = rule{cause: "late-message", v311: "MQTT-4.5.0-1", v5: "MQTT-4.5.0-1", warning: true}
-	unknownMessage         = rule{cause: "unknown-message", v311: "MQTT-4.5.0-1", v5: "MQTT-4.5.0-1"}
-	strayDelivery          = rule{cause: "stray-delivery", v311: "MQTT-3.3.2-3", v5: "MQTT-3.3.2-3"}
-	wrongTopic             = rule{cause: "wrong-topic", v311: "MQTT-3.3.2-3", v5: "MQTT-3.3.2-3"}
-	tooManyCopies          = rule{cause: "too-many-copies", v311: "MQTT-4.3.3-2", v5: "MQTT-4.3.3-10"}
-	qos2Again              = rule{cause: "qos2-again", v311: "MQTT-4.3.3-1", v5: "MQTT-4.3.3-6"}
-	identifierChanged      = rule{cause: "retransmitted-with-new-identifier", v311: "MQTT-4.4.0-1", v5: "MQTT-4.4.0-1"}
-	outOfOrder             = rule{cause: "out-of-order", v311: "MQTT-4.6.0-6", v5: "MQTT-4.6.0-5"}
-	retransmittedOutOfTurn = rule{cause: "retransmitted-out-of-order", v311: "MQTT-4.6.0-1", v5: "4.6-server-resend-order"}
-	sharedLost             = rule{cause: "shared-lost", v5: "4.8.2-one-member-gets-it"}
-	sharedTwice            = rule{cause: "shared-twice", v5: "4.8.2-one-member-gets-it"}
-	sharedQoS2Moved        = rule{cause: "shared-qos2-moved", v5: "MQTT-4.8.2-4"}
+	unknownMessage         = rule{cause: causes.UnknownMessage, v311: "MQTT-4.5.0-1", v5: "MQTT-4.5.0-1"}
+	strayDelivery          = rule{cause: causes.StrayDelivery, v311: "MQTT-3.3.2-3", v5: "MQTT-3.3.2-3"}
+	wrongTopic             = rule{cause: causes.WrongTopic, v311: "MQTT-3.3.2-3", v5: "MQTT-3.3.2-3"}
+	tooManyCopies          = rule{cause: causes.TooManyCopies, v311: "MQTT-4.3.3-2", v5: "MQTT-4.3.3-10"}
+	qos2Again              = rule{cause: causes.QoS2Again, v311: "MQTT-4.3.3-1", v5: "MQTT-4.3.3-6"}
+	identifierChanged      = rule{cause: causes.RetransmittedWithNewIdentifier, v311: "MQTT-4.4.0-1", v5: "MQTT-4.4.0-1"}
+	outOfOrder             = rule{cause: causes.OutOfOrder, v311: "MQTT-4.6.0-6", v5: "MQTT-4.6.0-5"}
+	retransmittedOutOfTurn = rule{cause: causes.RetransmittedOutOfOrder, v311: "MQTT-4.6.0-1", v5: "4.6-server-resend-order"}
+	sharedLost             = rule{cause: causes.SharedLost, v5: "4.8.2-one-member-gets-it"}
+	sharedTwice            = rule{cause: causes.SharedTwice, v5: "4.8.2-one-member-gets-it"}
+	sharedQoS2Moved        = rule{cause: causes.SharedQoS2Moved, v5: "MQTT-4.8.2-4"}
 )
 
 // inRestart returns the rule for Session State that a restart has lost. It keeps its cause,
