@@ -154,8 +154,8 @@ func (r *Result) compareWith(file string, list []Known) {
 	for _, s := range r.Statements {
 		r.compareChecks(s, broad[s.ID], whole)
 	}
-	for _, g := range r.faults() { // before the exact lines, which do not extend to a finding
-		g.acceptScenarios()
+	if len(broad) > 0 { // before the exact lines, which do not extend to related checks
+		r.acceptRelated()
 	}
 	tested := evidenceOf(*r)
 	for _, s := range r.Statements {

@@ -3,6 +3,7 @@ package reports
 import (
 	"slices"
 
+	"github.com/mqttcheck/mqttcheck/internal/verdict/findings"
 	"github.com/mqttcheck/mqttcheck/specs/checkid"
 )
 
@@ -40,12 +41,20 @@ func (r *Result) compareChecks(s Statement, lines []Known, whole bool) {
 	}
 }
 
-// acceptScenarios accepts all failures of a finding if broad lines accept those of its hand-written
+// acceptRelated extends the broad lines to the checks that probably show the same faults.
+func (r *Result) acceptRelated() {
+	checks, violations := r.failedChecks()
+	for _, members := range findings.Related(violations) {
+		acceptScenarios(pick(checks, members))
+	}
+}
+
+// acceptScenarios accepts all failures of a group if broad lines accept those of its hand-written
 // checks, or without such checks all but its scenarios. The judge may charge the same fault to a more
 // general statement.
-func (g *cluster) acceptScenarios() {
+func acceptScenarios(group []failedCheck) {
 	var written, others []*Check
-	for _, o := range g.offences() {
+	for _, o := range group {
 		switch c := o.check; {
 		case c.Verdict != Fail || c.generated():
 		case c.ID == checkid.History(o.statement.Version()) || isTrial(c.ID):
@@ -60,7 +69,7 @@ func (g *cluster) acceptScenarios() {
 	if len(written) == 0 || slices.ContainsFunc(written, func(c *Check) bool { return !c.Known }) {
 		return
 	}
-	for _, o := range g.offences() {
+	for _, o := range group {
 		o.check.Known = o.check.Verdict == Fail
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/mqttcheck/mqttcheck/internal/verdict/causes"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/checkid"
 )
@@ -19,7 +20,7 @@ const (
 
 // orderCauses are the judge's rules on the order of packets. A broker that sends in a random order
 // passes many scenarios by luck, so the scenario says nothing about such a fault.
-var orderCauses = []string{"out-of-order", "retransmitted-out-of-order"}
+var orderCauses = []string{causes.OutOfOrder, causes.RetransmittedOutOfOrder}
 
 // foundByJudge tells whether an id is that of a scenario or of a sum over all checks. Many faults
 // can fail those, so their entries have a cause. A hand-written check is known by its id alone.

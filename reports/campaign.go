@@ -4,6 +4,9 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/mqttcheck/mqttcheck/internal/verdict/causes"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/findings"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 )
 
@@ -78,7 +81,7 @@ func BuildCampaign(info RunInfo, c Campaign, faults []Fault) Result {
 			r.Findings = append(r.Findings, f)
 			continue
 		}
-		g := group{cmp.Or(fault.Title, o.cause.id), fault.Cause, f.Severity, f.Known}
+		g := group{cmp.Or(fault.Title, o.ID), fault.Cause, f.Severity, f.Known}
 		if c.Kind == "fuzz" { // as in run: a packet rule and a rule of the judge may see one fault
 			g.cause = ""
 		}
@@ -105,9 +108,9 @@ func BuildCampaign(info RunInfo, c Campaign, faults []Fault) Result {
 	return r
 }
 
-// addFault adds the statement of a fault, and returns its finding. The offence is nil if it
+// addFault adds the statement of a fault, and returns its finding. The description is nil if it
 // has no statement.
-func (r *Result) addFault(fault Fault) (Finding, *offence) {
+func (r *Result) addFault(fault Fault) (Finding, *findings.Finding) {
 	f := Finding{
 		Kind: defect, Title: fault.Title, Severity: Failure, Category: crash, Expected: fault.Expected, Observed: fault.Observed,
 		Checks: slices.Clone(fault.Keys), Command: fault.Command, Trace: fault.Trace, Facts: fault.Facts, Output: fault.Output,
@@ -133,15 +136,17 @@ func (r *Result) addFault(fault Fault) (Finding, *offence) {
 	if s.Verdict != Fail {
 		s.Verdict = f.verdict()
 	}
-	o := newOffence(s, &Check{Cause: fault.Cause, Trace: fault.Trace})
-	f.Title = cmp.Or(fault.Title, o.title())
-	f.Kind, f.Statements, f.Category, f.Hint = Violation, []string{n.Key}, o.cause.category, o.cause.hint
-	return f, o
+	o := findings.Describe(findings.Violation{
+		Statement: s.ID, Identity: record.Identity{Rule: fault.Cause}, Trace: typedEvents(fault.Trace),
+	})
+	f.Title = cmp.Or(fault.Title, o.Title)
+	f.Kind, f.Statements, f.Category, f.Hint = Violation, []string{n.Key}, Category(o.Category), o.Hint
+	return f, &o
 }
 
 // soakLosses are the statements that a soak test fails for a lost message, by its key. A loss in a
 // restart fails another statement, which released baselines do not name.
-var soakLosses = map[string]string{"lost-message": "MQTT-4.5.0-1", "shared-lost": "4.8.2-one-member-gets-it"}
+var soakLosses = map[string]string{causes.LostMessage: "MQTT-4.5.0-1", causes.SharedLost: "4.8.2-one-member-gets-it"}
 
 // accept marks a finding of a campaign as known if the baseline has its id, or each of its
 // statements as a whole.

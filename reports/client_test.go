@@ -18,10 +18,6 @@ import (
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
-const clientTestCauses = "id\tcategory\ttitle\thint\n" +
-	"no-resend\tloss\tdoes not retransmit a PUBLISH\tKeep each message until it is acknowledged.\n" +
-	"no-hint\twrong-response\tsends a wrong PUBACK\n"
-
 // clientTrace numbers events that are written as "send HEX", "recv HEX" or "note TEXT".
 func clientTrace(lines ...string) (trace []record.Event) {
 	name := "client"
@@ -53,7 +49,7 @@ func resendAttempt(version string) record.Attempt {
 		Trace: clientTrace("send "+connect, "recv "+fresh, "send "+publish, "note the server closes the connection",
 			"send "+connect, "recv "+resumed),
 		Outcomes: []record.Outcome{{
-			Verdict: record.Fail, Cause: "no-resend",
+			Verdict: record.Fail, Cause: "no-retransmission-of-publish",
 			Expected: "The client retransmits the PUBLISH.", Observed: "No PUBLISH arrived within 2s.",
 			Marks: []wire.Mark{
 				{Event: 6, Role: wire.RoleTrigger},
@@ -94,9 +90,7 @@ func clientInfo() RunInfo {
 }
 
 func buildClient(t testing.TB, info RunInfo, attempts ...record.Attempt) Result {
-	rows := clientCauses
-	clientCauses = func() map[string]cause { return parseClientCauses(clientTestCauses) }
-	t.Cleanup(func() { clientCauses = rows })
+	t.Helper()
 	record.In(&info.recorded).Attempts = attempts
 	return Build(info, nil)
 }
@@ -142,16 +136,19 @@ func clientFormats(t *testing.T, r, other Result) map[string]string {
 }
 
 func TestClientHasOneFindingForEachCause(t *testing.T) {
-	r := buildClient(t, clientInfo(), resendAttempt("v311"), resendAttempt("v5"), ackAttempt("no-row", "no-hint"))
+	r := buildClient(t, clientInfo(), resendAttempt("v311"), resendAttempt("v5"), ackAttempt("no-row", "wrong-acknowledgement"))
 	var got []string
 	for _, f := range r.Findings {
 		got = append(got, fmt.Sprint(f.ID, ": ", f.Title, " ", f.Category, f.Statements, f.Checks, f.Hint))
 	}
 	want := []string{
-		"no-resend: The client does not retransmit a PUBLISH loss[v311/MQTT-4.4.0-1 v5/MQTT-4.4.0-1] " +
-			"[v311/4.4/resend/qos1 v5/4.4/resend/qos1]Keep each message until it is acknowledged.",
+		"no-retransmission-of-publish: The client does not retransmit an unacknowledged PUBLISH when it resumes its Session " +
+			"loss[v311/MQTT-4.4.0-1 v5/MQTT-4.4.0-1] " +
+			"[v311/4.4/resend/qos1 v5/4.4/resend/qos1]" +
+			"Keep each message until its PUBACK or PUBREC, and send it again after every CONNACK with Session Present 1.",
 		"no-row: The client violates v311/MQTT-2.3.1-6 wrong-response[v311/MQTT-2.3.1-6] [v311/4.3.2/ack]",
-		"no-hint: The client sends a wrong PUBACK wrong-response[v311/MQTT-2.3.1-6] [v311/4.3.2/ack]",
+		"wrong-acknowledgement: The client sends an acknowledgement that does not fit the QoS of the PUBLISH " +
+			"wrong-response[v311/MQTT-2.3.1-6] [v311/4.3.2/ack]",
 	}
 	if !slices.Equal(got, want) {
 		t.Fatalf("the findings are\n%s", strings.Join(got, "\n"))
@@ -168,7 +165,7 @@ func TestTitleOfAClientsUnsteadyFault(t *testing.T) {
 	check := &statement(t, r, "v5/MQTT-4.4.0-1").Checks[0]
 	for confirmation, want := range map[string]string{
 		late:         "The client reacts late, after 3.0 s",
-		intermittent: "In one of two runs, the client does not retransmit a PUBLISH",
+		intermittent: "In one of two runs, the client does not retransmit an unacknowledged PUBLISH when it resumes its Session",
 	} {
 		check.Confirmation, check.LateMs = confirmation, 3000
 		if f := r.violations()[0]; !strings.HasPrefix(f.Title, want) || f.Category != timing {
@@ -205,18 +202,18 @@ func TestFormatsOfAClient(t *testing.T) {
 		"text":        {"the client · mqtt://127.0.0.1", "client #2 ← server  CONNACK", "the client violates 3 of"},
 		"verbose":     {"Not supported by the client"},
 		"exchange":    {"→ server  CONNECT", "← server  CONNACK"},
-		"Markdown":    {"1. The client does not retransmit a PUBLISH"},
+		"Markdown":    {"1. The client does not retransmit an unacknowledged PUBLISH when it resumes its Session"},
 		"JUnit":       {`<property name="client"`, `name="MQTT-4.4.0-1 v5/4.4/resend/qos1"`},
-		"annotations": {"::error title=The client does not retransmit a PUBLISH::"},
+		"annotations": {"::error title=The client does not retransmit an unacknowledged PUBLISH when it resumes its Session::"},
 		"HTML": {
 			"<b>Server</b>", `<li class="send r0 missing">`, `<li class="recv l0 close">`, "client #2 → server",
 			"Announced in CONNECT", "Echoes a message",
 		},
-		"pcapng":           {"TRIGGER: the client must react"},
-		"no-resend.md":     {"- Client: ", "This command tests the client"},
-		"compare text":     {"3 new failures"},
-		"compare Markdown": {"| Result | Client |"},
-		"compare HTML":     {"CONNECT · Receive Maximum"},
+		"pcapng":                          {"TRIGGER: the client must react"},
+		"no-retransmission-of-publish.md": {"- Client: ", "This command tests the client"},
+		"compare text":                    {"3 new failures"},
+		"compare Markdown":                {"| Result | Client |"},
+		"compare HTML":                    {"CONNECT · Receive Maximum"},
 	} {
 		for _, want := range wanted {
 			if !strings.Contains(out[name], want) {
@@ -273,7 +270,7 @@ func TestBaselineOfAClient(t *testing.T) {
 	if r := clientSample(t).WithBaseline("known.txt", known); r.ExitCode() != 0 || len(r.Baseline.Fixed) > 0 {
 		t.Errorf("the same run exits with %d, and has fixed %q", r.ExitCode(), r.Baseline.Fixed)
 	}
-	if r := buildClient(t, clientInfo(), ackAttempt("no-hint")).WithBaseline("known.txt", known); r.ExitCode() != exitFail {
+	if r := buildClient(t, clientInfo(), ackAttempt("wrong-acknowledgement")).WithBaseline("known.txt", known); r.ExitCode() != exitFail {
 		t.Errorf("another cause of a known statement exits with %d", r.ExitCode())
 	}
 

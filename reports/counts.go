@@ -33,12 +33,12 @@ func (c Counts) inWords(s subject) string {
 	return plural(c.Total(), "statement", "statements") + ": " + strings.Join(parts, ", ") + "."
 }
 
-// withRestatements adds to the statements of a finding those that restate one of its offences.
-// They have that verdict too, and no offence of their own.
-func (r Result) withRestatements(keys []string, offences []*offence) []string {
+// withRestatements adds to the statements of a finding those that restate one of its checks.
+// They have that verdict too, and no violation of their own.
+func (r Result) withRestatements(keys []string, members []failedCheck) []string {
 	type origin struct{ statement, check string }
 	origins := map[origin]bool{}
-	for _, o := range offences {
+	for _, o := range members {
 		origins[origin{o.statement.ID, o.check.ID}] = true
 	}
 	restates := func(c Check) bool { return c.Elsewhere && c.Verdict.accuses() && origins[origin{c.Subject, c.ID}] }

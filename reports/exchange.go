@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/mqttcheck/mqttcheck/internal/base/layout"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/dissect"
 )
 
 // maxExchangeRows is the number of packets that [Exchange] shows.
@@ -44,28 +45,28 @@ func Exchange(w io.Writer, r Result, s Statement, c Check, o TextOptions) error 
 
 // worthShowing leaves out sentinels with their acknowledgements, and routine packets
 // unless the text about names their type. No CONNECT of a client under test is routine, nor is its answer.
-func worthShowing(rows []traceRow, about string, s subject) []traceRow {
+func worthShowing(rows []dissect.Row, about string, s subject) []dissect.Row {
 	aids := map[flow]bool{}
 	named := func(kind string) bool {
 		return slices.Contains(strings.FieldsFunc(about, func(r rune) bool { return r < 'A' || r > 'Z' }), kind)
 	}
-	var kept []traceRow
+	var kept []dissect.Row
 	special := map[int]bool{} // connections whose CONNECT is shown
 	for _, row := range rows {
-		if !row.acknowledges() && row.Type != "" {
-			aids[row.flow()] = row.isAid()
+		if !acknowledges(row) && row.Type != "" {
+			aids[flowOf(row)] = row.IsAid()
 		}
 		show := true
 		switch row.Type {
 		case "CONNECT":
-			show = s.IsClient() || !row.plainConnect() || named("CONNECT") || named("CONNACK")
+			show = s.IsClient() || !plainConnect(row) || named("CONNECT") || named("CONNACK")
 			special[row.Conn] = show
 		case "CONNACK":
-			show = special[row.Conn] || row.refusal() != ""
+			show = special[row.Conn] || row.Refusal() != ""
 		case "PINGREQ", "PINGRESP":
 			show = named("PINGREQ") || named("PINGRESP")
 		}
-		if show && !row.isAid() && !(row.acknowledges() && aids[row.flow()]) {
+		if show && !row.IsAid() && !(acknowledges(row) && aids[flowOf(row)]) {
 			kept = append(kept, row)
 		}
 	}
@@ -82,25 +83,19 @@ type flow struct {
 	id       string
 }
 
-func (row traceRow) flow() flow {
-	reply := row.acknowledges() && row.Type != "PUBREL"
-	return flow{row.Conn, (row.Dir == "recv") != reply, row.value("Packet Identifier")}
+func flowOf(row dissect.Row) flow {
+	reply := acknowledges(row) && row.Type != "PUBREL"
+	return flow{row.Conn, (row.Dir == "recv") != reply, row.Value("Packet Identifier")}
 }
 
-func (row traceRow) acknowledges() bool {
+func acknowledges(row dissect.Row) bool {
 	return slices.Contains([]string{"PUBACK", "PUBREC", "PUBREL", "PUBCOMP", "SUBACK", "UNSUBACK"}, row.Type)
 }
 
-// isAid tells whether a packet belongs to a sentinel: a message with which a check only
-// learns that the broker has dealt with all before it.
-func (row traceRow) isAid() bool {
-	return strings.HasPrefix(row.value("Payload"), "sentinel-") || strings.HasSuffix(row.value("Topic Filter"), "/sentinel")
-}
-
 // plainConnect tells whether a CONNECT asks for nothing but a clean Session.
-func (row traceRow) plainConnect() bool {
+func plainConnect(row dissect.Row) bool {
 	usual := []string{"Protocol Level", "Client Identifier", "User Name", "Password"}
-	return !row.has(func(f packetField) bool {
+	return !row.Has(func(f dissect.Field) bool {
 		clean := strings.HasPrefix(f.Name, "Clean ") && f.Value == "1"
 		return f.Deciding || !f.Routine && !clean && !slices.Contains(usual, f.Name)
 	})

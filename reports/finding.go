@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/mqttcheck/mqttcheck/internal/verdict/findings"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 )
 
@@ -74,12 +75,12 @@ type Category string
 var categories = []Category{crash, loss, wrongDelivery, wrongResponse, missingValidation, timing}
 
 const (
-	crash             Category = "crash"              // the broker died or stopped serving
-	loss              Category = "loss"               // a message or a Session is lost
-	wrongDelivery     Category = "wrong-delivery"     // a message is sent that should not be, or is altered
-	wrongResponse     Category = "wrong-response"     // any other packet or close is wrong or missing
-	missingValidation Category = "missing-validation" // a client's violation is accepted
-	timing            Category = "timing"             // late, or only once in two runs
+	crash             = Category(findings.Crash)
+	loss              = Category(findings.Loss)
+	wrongDelivery     = Category(findings.WrongDelivery)
+	wrongResponse     = Category(findings.WrongResponse)
+	missingValidation = Category(findings.MissingValidation)
+	timing            = Category(findings.Timing)
 )
 
 // words returns the category as a report shows it.

@@ -11,26 +11,6 @@ import (
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
-func TestTheCatalogueOfCauses(t *testing.T) {
-	ids, all := map[string]bool{}, normative.All()
-	for _, c := range causes() {
-		if title := c.titleOf(nil); ids[c.id] || !slices.Contains(categories, c.category) || strings.ContainsAny(title, "{}") {
-			t.Errorf("%s has an id twice, or the category %q, or the title %q", c.id, c.category, title)
-		}
-		ids[c.id] = true
-		for _, a := range c.acts {
-			if !slices.Contains([]act{accepts, closes, refuses, sends, omits}, act(a)) {
-				t.Errorf("%s has the act %q", c.id, a)
-			}
-		}
-		for _, p := range slices.Concat(c.statements, c.consequences) {
-			if !slices.ContainsFunc(all, func(s normative.Statement) bool { return p.names(s.Key) }) {
-				t.Errorf("%s names %s, which is no statement", c.id, p.key)
-			}
-		}
-	}
-}
-
 func TestEveryStatementLinksToItsSection(t *testing.T) {
 	for key, want := range map[string]string{
 		"v5/MQTT-3.3.1-4": "mqtt-v5.0-os.html#_Toc3901103", "v5/MQTT-3.8.3-3": "#_Toc3901169", "v311/MQTT-4.7.1-2": "mqtt-v3.1.1-os.html#_Toc398718107",

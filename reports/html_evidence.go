@@ -4,6 +4,9 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/mqttcheck/mqttcheck/internal/verdict/dissect"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
 // Bounds of what the page shows of one trace.
@@ -56,7 +59,7 @@ type decodedPacket struct {
 // byteSpan is some bytes of a packet and the fields that they hold.
 type byteSpan struct {
 	Hex      string
-	Fields   []packetField
+	Fields   []dissect.Field
 	Deciding bool
 	Times    int // that the same follows in a row
 }
@@ -77,21 +80,23 @@ func newDiagram(v traceView) diagram {
 	}
 	decoded := packetsToDecode(v.Rows)
 	for i, row := range v.Rows {
-		a := arrow{Ms: row.Ms, PauseMs: row.PauseMs, Way: row.Dir, Role: row.Role, Client: row.Client, Type: row.Type}
+		a := arrow{Ms: row.Ms, PauseMs: row.PauseMs, Way: row.Dir, Role: Role(row.Role), Client: row.Client, Type: row.Type}
 		a.Server = v.Subject.Server()
-		a.Text = strings.TrimSpace(strings.TrimPrefix(row.line(), row.Type))
-		if row.malformed() && !slices.Contains(decoded, i) {
+		a.Text = strings.TrimSpace(strings.TrimPrefix(row.Line(), row.Type))
+		if row.Malformed() && !slices.Contains(decoded, i) {
 			a.Hex = spacedHex(row.Bytes, maxDumped)
 		}
 		if row.Conn >= 0 {
 			a.Place, a.Shared = place(row.Conn), crowded && row.Conn >= lanes-1
 		}
-		switch byBroker, closes := row.closes(); {
+		byBroker := row.EndedByServer()
+		closes := row.Ends() && row.Conn >= 0
+		switch {
 		case closes && byBroker:
 			a.Way, a.Close = "recv", true
 		case closes:
 			a.Way, a.Close = "send", true
-		case row.Role == RoleMissing && row.Conn >= 0:
+		case row.Role == wire.RoleMissing && row.Conn >= 0:
 			a.Way = v.Subject.sends()
 		}
 		d.Arrows = append(d.Arrows, a)
@@ -106,21 +111,21 @@ func newDiagram(v traceView) diagram {
 func (d diagram) Sides() int { return min(max(len(d.Lanes), 1), 2) }
 
 // packetsToDecode picks the first violations, and the last triggers before them.
-func packetsToDecode(rows []traceRow) []int {
+func packetsToDecode(rows []dissect.Row) []int {
 	var violations, triggers []int
 	for i, row := range rows {
 		switch {
 		case len(row.Bytes) == 0:
-		case row.Role == RoleViolation && len(violations) < decodedPackets/2:
+		case row.Role == wire.RoleViolation && len(violations) < decodedPackets/2:
 			violations = append(violations, i)
-		case row.Role == RoleTrigger && (violations == nil || triggers == nil):
+		case row.Role == wire.RoleTrigger && (violations == nil || triggers == nil):
 			triggers = append(triggers, i)
 		}
 	}
 	return append(violations, triggers[max(0, len(triggers)-decodedPackets/2):]...)
 }
 
-func decodePacket(a arrow, row traceRow) decodedPacket {
+func decodePacket(a arrow, row dissect.Row) decodedPacket {
 	p := decodedPacket{arrow: a, Size: row.Size}
 	for _, span := range byteSpans(row) {
 		if n := len(p.Spans); n < decodedRows || span.Deciding && n < 2*decodedRows {
@@ -133,14 +138,14 @@ func decodePacket(a arrow, row traceRow) decodedPacket {
 }
 
 // byteSpans groups the fields of a packet by the bytes that hold them.
-func byteSpans(row traceRow) []byteSpan {
+func byteSpans(row dissect.Row) []byteSpan {
 	fields := slices.Clone(row.Fields)
 	if len(fields) == 0 {
-		fields = []packetField{{Value: row.Label, To: len(row.Bytes), Deciding: true}}
+		fields = []dissect.Field{{Value: row.Label, To: len(row.Bytes), Deciding: true}}
 	}
 	for i, f := range fields {
-		if f.text != nil { // beside its bytes a topic keeps the prefix of the run
-			fields[i].Value = quoted(*f.text, len(*f.text) == f.size, f.size, maxValue)
+		if f.Text != nil { // beside its bytes a topic keeps the prefix of the run
+			fields[i].Value = quoted(*f.Text, len(*f.Text) == f.Size, f.Size, maxValue)
 		}
 	}
 	var spans []byteSpan
@@ -150,7 +155,7 @@ func byteSpans(row traceRow) []byteSpan {
 			n++
 		}
 		span, most := byteSpan{Fields: fields[:n], Times: 1}, fieldBytes
-		if fields = fields[n:]; slices.ContainsFunc(span.Fields, func(f packetField) bool { return f.Deciding }) {
+		if fields = fields[n:]; slices.ContainsFunc(span.Fields, func(f dissect.Field) bool { return f.Deciding }) {
 			span.Deciding, most = true, decidingBytes
 		}
 		span.Hex = spacedHex(row.Bytes[from:max(from, to)], most)
@@ -164,7 +169,7 @@ func byteSpans(row traceRow) []byteSpan {
 }
 
 func (s byteSpan) same(other byteSpan) bool {
-	return s.Hex == other.Hex && slices.EqualFunc(s.Fields, other.Fields, func(a, b packetField) bool {
+	return s.Hex == other.Hex && slices.EqualFunc(s.Fields, other.Fields, func(a, b dissect.Field) bool {
 		return a.Name == b.Name && a.Value == b.Value && a.Deciding == b.Deciding
 	})
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/mqttcheck/mqttcheck/internal/verdict/dissect"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 )
 
@@ -123,7 +124,7 @@ func TestConnectionsWithoutALaneAreNamedOnTheirArrows(t *testing.T) {
 	var v traceView
 	for i := range 9 {
 		name := fmt.Sprint("c", i)
-		v.Conns, v.Rows = append(v.Conns, traceConn{Name: name}), append(v.Rows, traceRow{Conn: i, Client: name, Dir: "send"})
+		v.Conns, v.Rows = append(v.Conns, dissect.Conn{Name: name}), append(v.Rows, dissect.Row{Conn: i, Client: name, Dir: "send"})
 	}
 	d := newDiagram(v)
 	last := d.Lanes[len(d.Lanes)-1]

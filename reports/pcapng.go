@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/base/capture"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/dissect"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
 // capturedAfterFault is the number of events that a capture has after the last marked one.
@@ -20,8 +22,8 @@ func (r Result) pcapng(w io.Writer, f Finding) error {
 	named := map[int]bool{}
 	trace := f.Trace[:min(len(f.Trace), len(untilFault(f.Trace))+capturedAfterFault)]
 	for _, row := range newView(trace, f.statement(), r.names(), "").Rows {
-		comment := row.comment(f, r.subject())
-		s, ok := row.segment(r.Run.Started)
+		comment := captureComment(row, f, r.subject())
+		s, ok := segmentOf(row, r.Run.Started)
 		switch {
 		case ok:
 			if !named[row.Conn] {
@@ -45,48 +47,32 @@ func (r Result) pcapng(w io.Writer, f Finding) error {
 	return capture.Write(w, clip(strings.Join(about, "\n"), 4000), segments)
 }
 
-// comment returns what a capture says about a marked event or a note.
-func (row traceRow) comment(f Finding, s subject) string {
-	switch _, closes := row.closes(); {
-	case row.Role == RoleViolation:
+// captureComment returns what a capture says about a marked event or a note.
+func captureComment(row dissect.Row, f Finding, s subject) string {
+	switch {
+	case row.Role == wire.RoleViolation:
 		return "VIOLATION: " + clip(oneLine(f.Title), maxTitle)
-	case row.Role == RoleTrigger:
+	case row.Role == wire.RoleTrigger:
 		return "TRIGGER: the " + s.Noun() + " must react to this"
-	case row.Role == RoleMissing:
+	case row.Role == wire.RoleMissing:
 		return fmt.Sprintf("MISSING after this packet, on %s: %s", row.Client, row.Label)
-	case row.Dir == "note" && !closes:
+	case row.Dir == "note" && !row.Ends():
 		return strings.TrimSpace("After this packet: " + row.Client + " " + row.Label)
 	}
 	return ""
 }
 
-// segment returns the event as TCP carried it, if it is a packet or a close.
-func (row traceRow) segment(start time.Time) (capture.Segment, bool) {
+// segmentOf returns the event as TCP carried it, if it is a packet or a close.
+func segmentOf(row dissect.Row, start time.Time) (capture.Segment, bool) {
 	s := capture.Segment{
 		At: start.Add(time.Duration(row.Ms * float64(time.Millisecond))), Connection: row.Conn,
 		FromBroker: row.Dir == "recv", Bytes: row.Bytes, Size: row.Size,
 	}
-	if byBroker, ok := row.closes(); ok {
-		s.FromBroker, s.RST = byBroker, strings.Contains(row.Label, "reset")
+	if row.Ends() && row.Conn >= 0 {
+		s.FromBroker = row.EndedByServer()
+		s.RST = row.Note == wire.NoteClientReset || row.Note == wire.NoteServerReset
 		s.FIN = !s.RST
 		return s, true
 	}
 	return s, row.Dir != "note" && row.Conn >= 0
-}
-
-// closes tells whether the event is the end of a connection, and who ended it. A trace
-// has that only as the text of a note.
-func (row traceRow) closes() (byBroker, ok bool) {
-	if row.Dir != "note" || row.Role == RoleMissing || row.Conn < 0 {
-		return false, false
-	}
-	for _, verb := range []string{"close", "reset", "ends its half"} {
-		if strings.HasPrefix(row.Label, "the broker "+verb) || strings.HasPrefix(row.Label, "the server "+verb) {
-			return true, true
-		}
-		if strings.HasPrefix(row.Label, "the client "+verb) {
-			return false, true
-		}
-	}
-	return false, false
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/mqttcheck/mqttcheck/internal/verdict/dissect"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 )
 
@@ -76,22 +77,22 @@ func (r Result) reductionFor(s Statement, c Check, from record.Reduction) *Reduc
 	if red.Observed != "" || !namesOtherClient && !namesOtherPacket && !namesTopic && waited(c.Observed) == "" {
 		return red
 	}
-	switch m := marksOf(newView(red.Trace, s.ID, r.names(), "").Rows); {
-	case m.violation.Dir == "recv":
-		red.Observed = m.violation.Client + " received " + m.violation.line()
-	case m.violation.Role != "":
-		red.Observed = m.violation.Client + ": " + m.violation.line()
-	case awaited(m.missing.Label) != "":
-		red.Observed = m.missing.Client + " received no " + m.missing.line()
-	case m.missing.Role != "":
-		red.Observed = "the connection of " + m.missing.Client + " stays open"
+	switch m := dissect.MarksOf(newView(red.Trace, s.ID, r.names(), "").Rows); {
+	case m.Violation.Dir == "recv":
+		red.Observed = m.Violation.Client + " received " + m.Violation.Line()
+	case m.Violation.Role != "":
+		red.Observed = m.Violation.Client + ": " + m.Violation.Line()
+	case isPacketType(m.Missing.Awaited):
+		red.Observed = m.Missing.Client + " received no " + m.Missing.Line()
+	case m.Missing.Role != "":
+		red.Observed = "the connection of " + m.Missing.Client + " stays open"
 	}
 	return red
 }
 
 func hasPacket(trace []Event, packetType string) bool {
-	_, rows := decode(trace, "")
-	return slices.ContainsFunc(rows, func(row traceRow) bool { return row.Type == packetType })
+	_, rows := dissect.Trace(typedEvents(trace), "")
+	return slices.ContainsFunc(rows, func(row dissect.Row) bool { return row.Type == packetType })
 }
 
 // reduceIncidents applies the reductions of crashes. Deaths with the same signature become one finding.
@@ -141,20 +142,6 @@ func (r Result) apply(red *Reduction, f *Finding) {
 		f.Script += "statement: " + oneLine(f.statement()) + "\n"
 	}
 	f.Script += "\n" + red.Script
-}
-
-// mergeBySignature makes one cluster of those whose reduced exchanges have the same signature.
-func mergeBySignature(list []*cluster) (kept []*cluster) {
-	first := map[string]*cluster{}
-	for _, g := range list {
-		signature := g.shown().check.Reduction.signature()
-		if same := first[signature]; same != nil && signature != "" {
-			same.following = append(same.following, g.offences()...)
-			continue
-		}
-		first[signature], kept = g, append(kept, g)
-	}
-	return kept
 }
 
 // appendNew appends the words that the list does not have.

@@ -192,6 +192,9 @@ type Check struct {
 	KnownReason string `json:"knownReason,omitempty"` // the reason that the baseline gives
 	Cause       string `json:"cause,omitempty"`       // names the rule or assertion that was violated
 
+	// Identity is present for a failure or a warning.
+	Identity Identity `json:"identity,omitzero"`
+
 	SeenIn    string `json:"seenIn,omitempty"`    // of a check that sums up all others: the id of the one whose trace it has
 	BlockedBy string `json:"blockedBy,omitempty"` // the statement whose violation kept it from a verdict
 	// FollowsFrom is another failed statement whose cause the trace contains. Both are in one finding.
@@ -204,6 +207,18 @@ type Check struct {
 	LateMs       float64 `json:"lateMs,omitempty"` // how long it took in that run, if it was late
 	// Reduction is present if the run tried to reduce the trace of this failure.
 	Reduction *Reduction `json:"reduction,omitempty"`
+}
+
+// Identity is the kind of a violation, which is the same for one fault in every run and release.
+type Identity struct {
+	// Rule is a rule of the judge, "packet-format", "broken-FEATURE" for a trial of the profile, or for a
+	// hand-written check "assertion", "assertion-on-value" or "assertion-on-list".
+	Rule string `json:"rule"`
+	// Act is what the broker did: it "sends" a wrong packet, "refuses" with a packet, "omits" a packet, "closes" the
+	// connection after a packet, or "accepts" a packet and leaves the connection open.
+	Act string `json:"act,omitempty"`
+	// Packet is the type of that packet, such as "PUBLISH".
+	Packet string `json:"packet,omitempty"`
 }
 
 // ownReason returns the reason unless it only repeats what was expected and
@@ -230,6 +245,11 @@ type Event struct {
 	Size   int     `json:"size"`           // bytes of the whole packet
 	Role   Role    `json:"role,omitempty"` // of a marked event: "trigger", "violation" or "missing"
 	Node   int     `json:"node,omitempty"` // of the connection in a cluster: its place in target.nodes, from 1
+
+	// Note is the kind of a note: "client-close", "client-reset", "server-close", "server-reset", "restart" or "remark".
+	Note string `json:"note,omitempty"`
+	// Awaited is what a missing event stands for: a packet type, or "close".
+	Awaited string `json:"awaited,omitempty"`
 }
 
 // Observation is a choice of the broker where the specification leaves it one.

@@ -66,7 +66,7 @@ func qos3() entry {
 		ev(2.1, "sub", "recv", "SUBACK", "SUBACK id=1 0x02", "900400010002"),
 		ev(4.2, "pub", "send", "PUBLISH", "PUBLISH q3 d0 r0 id=1 t=t/1 2 bytes \"hi\"", "360a0003742f310001006869"),
 		ev(5.1, "pub", "recv", "PUBREC", "PUBREC id=1", "50020001"),
-		Event{5.4, "sub", "recv", "PUBLISH", "PUBLISH q2 " + hostile, "34c71f0003742f3100010068690123456789abcdef0123456789abcdef", 4042, "", 0},
+		Event{5.4, "sub", "recv", "PUBLISH", "PUBLISH q2 " + hostile, "34c71f0003742f3100010068690123456789abcdef0123456789abcdef", 4042, "", 0, "", ""},
 		ev(1005, "pub", "note", "", "still open after 1000 ms", ""),
 	)
 }

@@ -70,6 +70,9 @@ func checkOf(d grade.Decision) Check {
 		Cause: d.Cause, BlockedBy: d.BlockedBy, FollowsFrom: d.FollowsFrom,
 		Confirmation: string(d.Confirmation.Result), LateMs: millis(d.Confirmation.After),
 	}
+	if c.Verdict.accuses() {
+		c.Identity = Identity{Rule: d.Identity.Rule, Act: string(d.Identity.Act), Packet: d.Identity.Packet}
+	}
 	for _, rule := range d.Rules {
 		c.Rules = append(c.Rules, string(rule))
 	}

@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"github.com/mqttcheck/mqttcheck/internal/base/layout"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/dissect"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
 const (
@@ -23,26 +25,26 @@ func (t *textReport) trace(v traceView) {
 		}
 		t.event(margin, row, clients, style)
 		switch {
-		case t.verbose && (row.malformed() || row.Role != ""):
+		case t.verbose && (row.Malformed() || row.Role != ""):
 			t.dump(row)
-		case row.malformed():
+		case row.Malformed():
 			t.bytes(row)
 		}
 	}
 }
 
 // margin returns what stands to the left of an event, and the style of its line.
-func (t *textReport) margin(row traceRow) (margin string, style layout.Style) {
+func (t *textReport) margin(row dissect.Row) (margin string, style layout.Style) {
 	margin = label("")
 	if row.Role != "" {
 		margin, style = ">"+label(string(row.Role))[1:], layout.Red.Bold()
 	}
-	if row.Role == RoleTrigger {
+	if row.Role == wire.RoleTrigger {
 		style = layout.Bold
 	}
 	switch {
 	case !t.verbose:
-	case row.Role == RoleMissing:
+	case row.Role == wire.RoleMissing:
 		margin += strings.Repeat(" ", len("00000.0 ms  "))
 	default:
 		margin += fmt.Sprintf("%7.1f ms  ", row.Ms)
@@ -51,7 +53,7 @@ func (t *textReport) margin(row traceRow) (margin string, style layout.Style) {
 }
 
 // clientColumns returns the width of the column of names.
-func clientColumns(rows []traceRow) (width int) {
+func clientColumns(rows []dissect.Row) (width int) {
 	for _, row := range rows {
 		if n := layout.Columns(row.Client); n <= maxClientColumns {
 			width = max(width, n)
@@ -61,7 +63,7 @@ func clientColumns(rows []traceRow) (width int) {
 }
 
 // way returns the direction of an event as an arrow to or from the server, and as many spaces for a note.
-func (t *textReport) way(row traceRow) string {
+func (t *textReport) way(row dissect.Row) string {
 	server := t.r.subject().Server()
 	switch row.Dir {
 	case "send":
@@ -73,7 +75,7 @@ func (t *textReport) way(row traceRow) string {
 }
 
 // event prints the client, the direction and the text of an event, wrapped.
-func (t *textReport) event(margin string, row traceRow, clients int, style layout.Style) {
+func (t *textReport) event(margin string, row dissect.Row, clients int, style layout.Style) {
 	name := row.Client
 	if layout.Columns(name) > clients {
 		t.hang(t.paint(style, margin), name, style)
@@ -81,14 +83,14 @@ func (t *textReport) event(margin string, row traceRow, clients int, style layou
 	}
 	head := layout.Pad(name, clients) + " " + t.way(row) + "  "
 	if layout.Columns(margin+head) > t.width*2/3 { // no room beside it
-		t.hang(t.paint(style, margin), head+row.line(), style)
+		t.hang(t.paint(style, margin), head+row.Line(), style)
 	} else {
-		t.hang(t.paint(style, noCommand(margin+head)), row.line(), style)
+		t.hang(t.paint(style, noCommand(margin+head)), row.Line(), style)
 	}
 }
 
 // bytes prints the bytes of a packet in hexadecimal, wrapped.
-func (t *textReport) bytes(row traceRow) {
+func (t *textReport) bytes(row dissect.Row) {
 	if shown := row.Bytes[:min(len(row.Bytes), maxDumped)]; len(shown) > 0 {
 		t.hang(t.paint(layout.Dim, label("")+"bytes "), fmt.Sprintf("% x", shown), layout.Dim)
 		t.bytesLeftOut(len(shown), row.Size)
@@ -96,7 +98,7 @@ func (t *textReport) bytes(row traceRow) {
 }
 
 // dump prints the bytes of a packet in rows of 16.
-func (t *textReport) dump(row traceRow) {
+func (t *textReport) dump(row dissect.Row) {
 	shown := row.Bytes[:min(len(row.Bytes), maxDumped)]
 	for line := range strings.Lines(hex.Dump(shown)) {
 		line = label("") + Visible(strings.TrimSpace(line[4:]))

@@ -3,6 +3,7 @@ package reports
 import (
 	"slices"
 
+	"github.com/mqttcheck/mqttcheck/internal/verdict/dissect"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -41,7 +42,9 @@ func applyMarks(trace []record.Event, marks []wire.Mark) []Event {
 	place := func(due func(wire.Mark) bool) {
 		missing = slices.DeleteFunc(missing, func(m wire.Mark) bool {
 			if due(m) {
-				events = append(events, Event{Ms: ms, Client: m.Client, Dir: "note", Text: m.Text, Role: RoleMissing})
+				events = append(events, Event{
+					Ms: ms, Client: m.Client, Dir: "note", Text: m.Text, Role: RoleMissing, Awaited: record.Awaited(m),
+				})
 			}
 			return due(m)
 		})
@@ -51,8 +54,37 @@ func applyMarks(trace []record.Event, marks []wire.Mark) []Event {
 		ms, previous = e.Ms, e.N
 		events = append(events, Event{
 			Ms: e.Ms, Client: e.Client, Node: e.Node, Dir: e.Dir, Type: e.Type, Text: e.Text, Hex: e.Hex, Size: e.Size, Role: roles[e.N],
+			Note: string(e.Note),
 		})
 	}
 	place(func(wire.Mark) bool { return true })
 	return events
+}
+
+// typedEvents returns a trace as package dissect reads it.
+func typedEvents(trace []Event) []dissect.Event {
+	list := make([]dissect.Event, len(trace))
+	for i, e := range trace {
+		e = e.withKind()
+		list[i].Event = record.Event{
+			Ms: e.Ms, Client: e.Client, Dir: e.Dir, Type: e.Type, Text: e.Text, Hex: e.Hex, Size: e.Size,
+			Note: wire.NoteKind(e.Note),
+		}
+		if e.marked() {
+			list[i].Role = wire.Role(e.Role)
+		}
+		if e.Role == RoleMissing && (e.Awaited == record.Close || isPacketType(e.Awaited)) {
+			list[i].Awaited = e.Awaited
+		}
+	}
+	return list
+}
+
+func isPacketType(word string) bool {
+	for t := wire.CONNECT; t <= wire.AUTH; t++ {
+		if word == t.String() {
+			return true
+		}
+	}
+	return false
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/mqttcheck/mqttcheck/internal/verdict/dissect"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -46,7 +47,7 @@ func plainClient(id string) wire.Connect {
 
 func linesOf(v traceView) (lines []string) {
 	for _, row := range v.Rows {
-		lines = append(lines, strings.TrimSpace(fmt.Sprintf("%s %s: %s", row.Role, row.Client, row.line())))
+		lines = append(lines, strings.TrimSpace(fmt.Sprintf("%s %s: %s", row.Role, row.Client, row.Line())))
 	}
 	return lines
 }
@@ -102,7 +103,7 @@ func TestAMissingPacketHasTheTimeOfTheObservation(t *testing.T) {
 	rows := Result{}.view(f).Rows
 
 	if f.Observed != `client "later": no PUBLISH arrived within 3.5 s` || rows[1].PauseMs != 3000 ||
-		rows[2].line() != "PUBLISH (not within 3.5 s)" {
+		rows[2].Line() != "PUBLISH (not within 3.5 s)" {
 		t.Errorf("%s\n%+v", f.Observed, rows)
 	}
 }
@@ -130,7 +131,7 @@ func TestAReleasedTraceGetsDistinctConnections(t *testing.T) {
 
 	v := newView(x.events, "v311/MQTT-3.1.0-2", runNames{}, "")
 
-	if want := []traceConn{{"client", wire.V311}, {"client #2", wire.V5}}; !slices.Equal(v.Conns, want) {
+	if want := []dissect.Conn{{"client", wire.V311}, {"client #2", wire.V5}}; !slices.Equal(v.Conns, want) {
 		t.Errorf("got %v, want %v", v.Conns, want)
 	}
 }
@@ -161,7 +162,7 @@ func TestPacketsInWords(t *testing.T) {
 	} {
 		x := (&exchange{version: c.version}).add("c", "send", RoleTrigger, c.packet)
 		key := map[wire.Version]string{wire.V311: "v311/", wire.V5: "v5/"}[c.version]
-		if got := newView(x.events, key, runNames{}, "").Rows[0].line(); got != c.want {
+		if got := newView(x.events, key, runNames{}, "").Rows[0].Line(); got != c.want {
 			t.Errorf("got  %s\nwant %s", got, c.want)
 		}
 	}
@@ -178,33 +179,12 @@ func TestNoFieldIsLeftOut(t *testing.T) {
 	row := newView(x.events, keyA, runNames{}, "no Topic Alias is sent, and DUP is 1").Rows[0]
 
 	for _, part := range []string{`value "0"`, `value "39"`, "Topic Alias 258", "DUP 0"} {
-		if !strings.Contains(row.line(), part) {
-			t.Errorf("%s is not in %s", part, row.line())
+		if !strings.Contains(row.Line(), part) {
+			t.Errorf("%s is not in %s", part, row.Line())
 		}
 	}
-	f := row.Fields[slices.IndexFunc(row.Fields, func(f packetField) bool { return f.Name == "Topic Alias" })]
+	f := row.Fields[slices.IndexFunc(row.Fields, func(f dissect.Field) bool { return f.Name == "Topic Alias" })]
 	if got := hex.EncodeToString(row.Bytes[f.From:f.To]); got != "230102" {
 		t.Errorf("its bytes are %s", got)
 	}
-}
-
-func FuzzDissect(f *testing.F) {
-	ps := wire.Properties{{ID: wire.UserProperty}, {ID: wire.SubscriptionIdentifier, Int: 300}, {ID: wire.CorrelationData}, {ID: 0x7f}}
-	for _, p := range []wire.Packet{
-		wire.Connect{Will: &wire.Will{Properties: ps}, Password: []byte("p")}, wire.Publish{QoS: 1, Properties: ps[:3], Payload: "payload"},
-		wire.Subscribe{Subscriptions: make([]wire.Subscription, 2)}, wire.Unsuback{Codes: []byte{1}}, wire.Auth{Properties: ps},
-	} {
-		raw := wire.Bytes(wire.V5, p)
-		for n := range raw {
-			f.Add(raw[:n+1], uint16(len(raw)-n-1), true)
-			f.Add(raw[:n+1], uint16(0), n%2 == 0)
-		}
-	}
-	f.Fuzz(func(t *testing.T, raw []byte, unrecorded uint16, v5 bool) {
-		for _, field := range dissect(raw, len(raw)+int(unrecorded), map[bool]wire.Version{false: wire.V311, true: wire.V5}[v5]) {
-			if field.From < 0 || field.From > field.To || field.To > len(raw) {
-				t.Errorf("%s is at %d to %d of %d bytes", field.Name, field.From, field.To, len(raw))
-			}
-		}
-	})
 }

@@ -1,10 +1,9 @@
 package reports
 
 import (
-	"fmt"
 	"strings"
-	"unicode"
-	"unicode/utf8"
+
+	"github.com/mqttcheck/mqttcheck/internal/base/words"
 )
 
 // Visible returns s with everything that does not print as itself written out:
@@ -12,45 +11,9 @@ import (
 // invisible or breaks a line ("\u202e"), and bytes that are no UTF-8 ("\xff").
 // What is left can neither move a cursor nor hide, nor command the log of a
 // CI system ("##["). A line break becomes "\n".
-func Visible(s string) string {
-	s = strings.ReplaceAll(s, "##[", `#\u0023[`)
-	if plain(s) {
-		return s
-	}
-	var b strings.Builder
-	for i := 0; i < len(s); {
-		r, n := utf8.DecodeRuneInString(s[i:])
-		switch {
-		case r == utf8.RuneError && n == 1:
-			fmt.Fprintf(&b, `\x%02x`, s[i])
-		case unicode.IsPrint(r):
-			b.WriteRune(r)
-		case r == '\n':
-			b.WriteString(`\n`)
-		case r == '\r':
-			b.WriteString(`\r`)
-		case r == '\t':
-			b.WriteString(`\t`)
-		case r < 0x80:
-			fmt.Fprintf(&b, `\x%02x`, r)
-		case r <= 0xffff:
-			fmt.Fprintf(&b, `\u%04x`, r)
-		default:
-			fmt.Fprintf(&b, `\U%08x`, r)
-		}
-		i += n
-	}
-	return b.String()
-}
+func Visible(s string) string { return words.Visible(s) }
 
-func plain(s string) bool {
-	for i := range len(s) {
-		if s[i] < 0x20 || s[i] > 0x7e {
-			return false
-		}
-	}
-	return true
-}
+func clip(s string, n int) string { return words.Clip(s, n) }
 
 // visibleLines is Visible for text that may have several lines: line breaks
 // stay, a tab is four spaces.
@@ -69,17 +32,6 @@ func noCommand(line string) string {
 		return line[:len(line)-len(rest)] + `\u003a` + rest[1:]
 	}
 	return line
-}
-
-// clip shortens s to n bytes or less, between two characters.
-func clip(s string, n int) string {
-	if len(s) <= n {
-		return s
-	}
-	for n > 0 && !utf8.RuneStart(s[n]) {
-		n--
-	}
-	return s[:n] + " …"
 }
 
 // oneLine returns text of several lines as one.

@@ -36,13 +36,6 @@ func waited(observed string) string {
 	return ""
 }
 
-// marksAreGuessed tells whether a check has failed on a count or on the lack of a value. It then marks the packet
-// that it has read last, which need not be wrong, and the fault may follow it.
-func marksAreGuessed(observed string) bool {
-	return strings.HasPrefix(observed, "there is none; ") || strings.HasPrefix(observed, "the values are ") ||
-		strings.Contains(observed, "; the broker sent nothing")
-}
-
 // clientPlace matches the places at which checks name a client. Each alternative has one group, for the name.
 var clientPlace = regexp.MustCompile(`(?m)(?:^|; )([^:;\n"]+?)(?:: | received )|connection of ([^:;\n"]+?) (?:stays|without)`)
 

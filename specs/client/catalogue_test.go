@@ -52,7 +52,7 @@ func TestCheckIDsAreUnique(t *testing.T) {
 }
 
 func TestEachRuleHasStatementsAndATitle(t *testing.T) {
-	table, err := os.ReadFile("../../reports/client_causes.tsv")
+	table, err := os.ReadFile("../../internal/verdict/findings/client_causes.tsv")
 	if err != nil {
 		t.Fatal(err)
 	}

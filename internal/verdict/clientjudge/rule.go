@@ -12,7 +12,7 @@ import (
 // Rule is one duty of a client, with the statements that impose it.
 type Rule struct {
 	// Cause names the fault. Violations with one cause make one finding, whose title is in
-	// reports/client_causes.tsv.
+	// findings/client_causes.tsv.
 	Cause    string
 	v311, v5 string // ids of statements, separated by spaces
 	warning  bool

@@ -29,6 +29,9 @@ const (
 	Omits   Act = "omits"   // it did not send the packet
 )
 
+// Acts lists all acts.
+var Acts = []Act{Accepts, Closes, Refuses, Sends, Omits}
+
 // The rules of hand-written assertions. They differ in how exactly the marks show the fault.
 const (
 	// Assertion is about the marked packet or close.

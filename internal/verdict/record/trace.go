@@ -32,3 +32,14 @@ func Events(trace *wire.Trace) []Event {
 	}
 	return list
 }
+
+// Close stands for the close of a connection where a trace names the type of a missing packet.
+const Close = "close"
+
+// Awaited returns what a mark with wire.RoleMissing stands for: a packet type, [Close], or "" if that is unknown.
+func Awaited(m wire.Mark) string {
+	if m.AwaitsClose {
+		return Close
+	}
+	return TypeName(m.Awaited)
+}

@@ -1,9 +1,8 @@
-package reports
+package dissect
 
 import (
 	"encoding/binary"
 	"fmt"
-	"strconv"
 	"strings"
 	"unicode/utf8"
 
@@ -11,16 +10,16 @@ import (
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
-// packetField is one field of a packet, under its name in the specification.
-type packetField struct {
+// Field is one field of a packet, under its name in the specification.
+type Field struct {
 	Name, Value string // visible text; of a long string both ends and its size
 	From, To    int    // its bytes are Bytes[From:To]; flags share their byte
 	Routine     bool   // a default or a length: a one-line form leaves it out
 	Deciding    bool   // the verdict rests on it: never Routine
 
-	text    *string // of a string or Binary Data: what was recorded of it
-	size    int     // and its length on the wire
-	illegal bool    // no packet may have this value
+	Text    *string // of a string or Binary Data: what was recorded of it
+	Size    int     // and its length on the wire
+	Illegal bool    // no packet may have this value
 }
 
 // dissector names the fields of a packet as far as its bytes go. Unlike a codec it
@@ -29,12 +28,12 @@ type dissector struct {
 	raw     []byte // the recorded beginning of the packet
 	at, end int    // end is that of the packet or property list, and may lie beyond raw
 	v5      bool
-	fields  []packetField
+	fields  []Field
 	stopped bool
 }
 
-// dissect returns the fields of the whole packet of size bytes that begins with raw.
-func dissect(raw []byte, size int, v wire.Version) []packetField {
+// packetFields returns the fields of the whole packet of size bytes that begins with raw.
+func packetFields(raw []byte, size int, v wire.Version) []Field {
 	d := &dissector{raw: raw, end: size, v5: v == wire.V5}
 	first, ok := d.take(1, "Packet Type")
 	if !ok {
@@ -45,7 +44,7 @@ func dissect(raw []byte, size int, v wire.Version) []packetField {
 	d.length("Remaining Length")
 	d.body(t, first[0])
 	if !d.stopped && d.at < d.end {
-		d.rest("Surplus bytes").illegal = true
+		d.rest("Surplus bytes").Illegal = true
 	}
 	return d.fields
 }
@@ -53,7 +52,7 @@ func dissect(raw []byte, size int, v wire.Version) []packetField {
 func (d *dissector) header(t wire.Type, flags byte) {
 	d.add("Packet Type", t.String(), 0).Routine = true
 	if t == wire.PUBLISH {
-		d.add("QoS", fmt.Sprint(flags>>1&3), 0).illegal = flags>>1&3 == 3
+		d.add("QoS", fmt.Sprint(flags>>1&3), 0).Illegal = flags>>1&3 == 3
 		d.flag("DUP", flags>>3&1)
 		d.flag("RETAIN", flags&1)
 		return
@@ -63,7 +62,7 @@ func (d *dissector) header(t wire.Type, flags byte) {
 		fixed = 2
 	}
 	f := d.add("Fixed header flags", fmt.Sprintf("%04b", flags), 0)
-	f.Routine, f.illegal = flags == fixed, flags != fixed
+	f.Routine, f.Illegal = flags == fixed, flags != fixed
 }
 
 func (d *dissector) body(t wire.Type, first byte) {
@@ -111,20 +110,20 @@ func (d *dissector) element(t wire.Type) {
 	if !ok {
 		return
 	}
-	d.add("QoS", fmt.Sprint(b[0]&3), d.at-1).illegal = b[0]&3 == 3
+	d.add("QoS", fmt.Sprint(b[0]&3), d.at-1).Illegal = b[0]&3 == 3
 	if !d.v5 {
 		d.reserved(b[0] & 0xfc)
 		return
 	}
 	d.flag("No Local", b[0]>>2&1)
 	d.flag("Retain As Published", b[0]>>3&1)
-	d.flag("Retain Handling", b[0]>>4&3).illegal = b[0]>>4&3 == 3
+	d.flag("Retain Handling", b[0]>>4&3).Illegal = b[0]>>4&3 == 3
 	d.reserved(b[0] & 0xc0)
 }
 
 func (d *dissector) connect() {
 	name := d.string("Protocol Name")
-	name.Routine = name.text != nil && *name.text == "MQTT"
+	name.Routine = name.Text != nil && *name.Text == "MQTT"
 	d.v5 = d.number("Protocol Level", 1).Value == "5"
 	b, ok := d.take(1, "Connect Flags")
 	if !ok {
@@ -136,7 +135,7 @@ func (d *dissector) connect() {
 	}
 	d.add(clean, fmt.Sprint(flags>>1&1), d.at-1)
 	d.flag("Will Flag", flags>>2&1).Routine = true
-	d.flag("Will QoS", flags>>3&3).illegal = flags>>3&3 == 3
+	d.flag("Will QoS", flags>>3&3).Illegal = flags>>3&3 == 3
 	d.flag("Will Retain", flags>>5&1)
 	d.flag("User Name Flag", flags>>7).Routine = true
 	d.flag("Password Flag", flags>>6&1).Routine = true
@@ -188,7 +187,7 @@ func (d *dissector) properties(prefix string) {
 	}
 	n := d.length(prefix + "Property Length")
 	if !d.stopped && n > d.end-d.at {
-		d.fields[len(d.fields)-1].illegal = true
+		d.fields[len(d.fields)-1].Illegal = true
 		d.fault("the properties are longer than the packet")
 	}
 	outer := d.end
@@ -201,7 +200,7 @@ func (d *dissector) properties(prefix string) {
 	d.end = outer
 }
 
-func (d *dissector) property(id wire.PropertyID, prefix string) *packetField {
+func (d *dissector) property(id wire.PropertyID, prefix string) *Field {
 	name := prefix + strings.TrimPrefix(id.String(), prefix)
 	switch id {
 	case wire.ContentType, wire.ResponseTopic, wire.AssignedClientIdentifier, wire.AuthenticationMethod,
@@ -212,10 +211,10 @@ func (d *dissector) property(id wire.PropertyID, prefix string) *packetField {
 	case wire.UserProperty:
 		d.string(name+" name").From--
 		d.string(name + " value")
-		return &packetField{}
+		return &Field{}
 	case wire.SubscriptionIdentifier:
 		if d.length(name); d.stopped {
-			return &packetField{}
+			return &Field{}
 		}
 		f := &d.fields[len(d.fields)-1]
 		f.Routine = false
@@ -225,7 +224,7 @@ func (d *dissector) property(id wire.PropertyID, prefix string) *packetField {
 		return d.number(name, size)
 	}
 	f := d.rest("Unknown " + id.String())
-	f.illegal = true
+	f.Illegal = true
 	return f
 }
 
@@ -251,17 +250,17 @@ func (d *dissector) take(n int, name string) ([]byte, bool) {
 func (d *dissector) fault(text string) {
 	from := d.at
 	d.at, d.stopped = max(d.at, d.end), true
-	d.add("Malformed", text, from).illegal = true
+	d.add("Malformed", text, from).Illegal = true
 }
 
 // add appends a field that ends where the dissector stands. The pointer is valid until the next one.
-func (d *dissector) add(name, value string, from int) *packetField {
-	d.fields = append(d.fields, packetField{Name: name, Value: value, From: min(from, len(d.raw)), To: min(d.at, len(d.raw))})
+func (d *dissector) add(name, value string, from int) *Field {
+	d.fields = append(d.fields, Field{Name: name, Value: value, From: min(from, len(d.raw)), To: min(d.at, len(d.raw))})
 	return &d.fields[len(d.fields)-1]
 }
 
 // flag adds some bits of the byte that was read last.
-func (d *dissector) flag(name string, value byte) *packetField {
+func (d *dissector) flag(name string, value byte) *Field {
 	f := d.add(name, fmt.Sprint(value), d.at-1)
 	f.Routine = value == 0
 	return f
@@ -269,18 +268,18 @@ func (d *dissector) flag(name string, value byte) *packetField {
 
 func (d *dissector) reserved(bits byte) {
 	if bits != 0 {
-		d.add("Reserved bits", fmt.Sprintf("%08b", bits), d.at-1).illegal = true
+		d.add("Reserved bits", fmt.Sprintf("%08b", bits), d.at-1).Illegal = true
 	}
 }
 
-func (d *dissector) number(name string, size int) *packetField {
+func (d *dissector) number(name string, size int) *Field {
 	b, ok := d.take(size, name)
 	if !ok {
-		return &packetField{}
+		return &Field{}
 	}
 	n := binary.BigEndian.Uint32(append(make([]byte, 4-size, 4), b...))
 	f := d.add(name, fmt.Sprint(n), d.at-size)
-	f.illegal = n == 0 && name == "Packet Identifier"
+	f.Illegal = n == 0 && name == "Packet Identifier"
 	return f
 }
 
@@ -295,7 +294,7 @@ func (d *dissector) length(name string) (n int) {
 		if n |= int(b[0]&0x7f) << shift; b[0] < 0x80 {
 			f := d.add(name, fmt.Sprint(n), from)
 			if f.Routine = shift == 0 || b[0] != 0; !f.Routine {
-				f.Value, f.illegal = fmt.Sprintf("%d in %d bytes", n, d.at-from), true
+				f.Value, f.Illegal = fmt.Sprintf("%d in %d bytes", n, d.at-from), true
 			}
 			return n
 		}
@@ -304,54 +303,40 @@ func (d *dissector) length(name string) (n int) {
 	return 0
 }
 
-func (d *dissector) string(name string) *packetField {
+func (d *dissector) string(name string) *Field {
 	f := d.binary(name)
-	if f.text != nil && len(*f.text) == f.size {
-		f.illegal = !utf8.ValidString(*f.text) || strings.Contains(*f.text, "\x00")
+	if f.Text != nil && len(*f.Text) == f.Size {
+		f.Illegal = !utf8.ValidString(*f.Text) || strings.Contains(*f.Text, "\x00")
 	}
 	return f
 }
 
-func (d *dissector) binary(name string) *packetField {
+func (d *dissector) binary(name string) *Field {
 	b, ok := d.take(2, name)
 	if !ok {
-		return &packetField{}
+		return &Field{}
 	}
 	n := int(binary.BigEndian.Uint16(b))
 	if d.at -= 2; n > d.end-d.at-2 {
 		d.fault(fmt.Sprintf("its %s announces %d bytes, and %d follow", name, n, d.end-d.at-2))
-		return &packetField{}
+		return &Field{}
 	}
 	return d.bytes(name, 2, n)
 }
 
-func (d *dissector) rest(name string) *packetField {
+func (d *dissector) rest(name string) *Field {
 	if d.stopped {
-		return &packetField{}
+		return &Field{}
 	}
 	return d.bytes(name, 0, d.end-d.at)
 }
 
 // bytes adds n bytes that follow a length of skip bytes. Their record may end early.
-func (d *dissector) bytes(name string, skip, n int) *packetField {
+func (d *dissector) bytes(name string, skip, n int) *Field {
 	from := d.at
 	d.at += skip + n
 	text := string(d.raw[min(from+skip, len(d.raw)):min(d.at, len(d.raw))])
 	f := d.add(name, "", from)
-	f.text, f.size = &text, n
+	f.Text, f.Size = &text, n
 	return f
-}
-
-// quoted shows at most most bytes of a string that has size bytes. Of a longer one it
-// keeps both ends, where a fault is most likely.
-func quoted(text string, whole bool, size, most int) string {
-	switch {
-	case whole && len(text) > most:
-		text = strings.TrimSuffix(clip(text, most*2/3), " …") + "…" + strings.TrimLeftFunc(text[len(text)-most/3:], func(r rune) bool { return r == utf8.RuneError })
-	case !whole:
-		text = strings.TrimSuffix(clip(text, most), " …") + "…"
-	default:
-		return Visible(strconv.Quote(text))
-	}
-	return fmt.Sprintf("%s (%d bytes)", Visible(strconv.Quote(text)), size)
 }

@@ -1,4 +1,4 @@
-package reports
+package findings
 
 import (
 	"cmp"
@@ -6,6 +6,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/mqttcheck/mqttcheck/internal/verdict/dissect"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
 // condition is something unusual that an exchange contains before its fault. A title names it without
@@ -96,7 +99,7 @@ func (h history) secondConnect() string {
 
 func (h history) invalidPacket() string {
 	for _, row := range h.sent() {
-		if row.Type != "" && row.malformed() {
+		if row.Type != "" && row.Malformed() {
 			return "a malformed " + row.Type
 		}
 	}
@@ -106,7 +109,7 @@ func (h history) invalidPacket() string {
 // errorCode finds an acknowledgement that reports a failure, or a DISCONNECT that is not a normal one.
 func (h history) errorCode() string {
 	for _, row := range h.sent("PUBACK", "PUBREC", "PUBREL", "PUBCOMP", "DISCONNECT") {
-		code, _, _ := strings.Cut(row.value("Reason Code"), " ")
+		code, _, _ := strings.Cut(row.Value("Reason Code"), " ")
 		if code >= "0x80" || row.Type == "DISCONNECT" && code > "0x00" {
 			return row.Type + " " + code
 		}
@@ -118,7 +121,7 @@ func (h history) errorCode() string {
 func (h history) unknownRelease() string {
 	published := map[string]bool{}
 	for _, row := range h.sent("PUBLISH", "PUBREL") {
-		id := row.value("Packet Identifier")
+		id := row.Value("Packet Identifier")
 		if row.Type == "PUBREL" && !published[id] {
 			return "a PUBREL whose Packet Identifier no PUBLISH has used"
 		}
@@ -128,7 +131,7 @@ func (h history) unknownRelease() string {
 }
 
 func (h history) restart() string {
-	if slices.ContainsFunc(h.rows, func(row traceRow) bool { return row.Label == "the broker is restarted" }) {
+	if slices.ContainsFunc(h.rows, func(row dissect.Row) bool { return row.Note == wire.NoteRestart }) {
 		return "a restart"
 	}
 	return ""
@@ -149,23 +152,23 @@ func (h history) expiredMessage() string {
 		if row.Type == "SUBSCRIBE" && subscribed < 0 && h.ofVictim(row) {
 			subscribed = i
 		}
-		if _, again := received[row.value("Payload")]; row.delivers() && h.ofVictim(row) && !again {
-			received[row.value("Payload")] = row.Ms
+		if _, again := received[row.Value("Payload")]; row.Delivers() && h.ofVictim(row) && !again {
+			received[row.Value("Payload")] = row.Ms
 		}
 	}
 	for i, row := range h.rows {
-		seconds, err := strconv.Atoi(row.value("Message Expiry Interval"))
+		seconds, err := strconv.Atoi(row.Value("Message Expiry Interval"))
 		expiry := row.Ms + 1000*float64(seconds)
-		at, arrived := received[row.value("Payload")]
+		at, arrived := received[row.Value("Payload")]
 		switch {
-		case !row.publishes() || err != nil || seconds == 0 || lastStep < expiry:
+		case !row.Publishes() || err != nil || seconds == 0 || lastStep < expiry:
 		case arrived && at < expiry:
-			if row.value("QoS") != "0" && expiry < firstAck {
+			if row.Value("QoS") != "0" && expiry < firstAck {
 				return "a message has expired in flight"
 			}
 		case 0 <= subscribed && subscribed < i:
 			return "a queued message has expired"
-		case row.value("RETAIN") == "1":
+		case row.Value("RETAIN") == "1":
 			return "a retained message has expired"
 		}
 	}
@@ -174,7 +177,7 @@ func (h history) expiredMessage() string {
 
 func (h history) oversizedMessage() string {
 	limit, err := strconv.Atoi(h.setting("Maximum Packet Size"))
-	tooLarge := func(row traceRow) bool { return row.Dir == "send" && row.Type == "PUBLISH" && row.Size > limit }
+	tooLarge := func(row dissect.Row) bool { return row.Dir == "send" && row.Type == "PUBLISH" && row.Size > limit }
 	if err == nil && slices.ContainsFunc(h.rows, tooLarge) {
 		return "a message that exceeds the client's Maximum Packet Size"
 	}
@@ -213,13 +216,13 @@ func (h history) takeOver() string {
 		case !h.involved[client]:
 		case row.Type == "CONNECT" && connected && conn != row.Conn:
 			flag := "Clean Start"
-			if row.value(flag) == "" {
+			if row.Value(flag) == "" {
 				flag = "Clean Session"
 			}
-			return "a take-over with " + flag + " " + row.value(flag)
+			return "a take-over with " + flag + " " + row.Value(flag)
 		case row.Type == "CONNECT":
 			open[client] = row.Conn
-		case conn == row.Conn && (row.ends() || row.Type == "DISCONNECT"):
+		case conn == row.Conn && (row.Ends() || row.Type == "DISCONNECT"):
 			delete(open, client)
 		}
 	}
@@ -235,7 +238,7 @@ func (h history) unsubscribe() string {
 
 // acknowledgement finds the packet that has returned send quota just before a wrong delivery.
 func (h history) acknowledgement() string {
-	if !h.fault.delivers() || h.setting("Receive Maximum") == "" {
+	if !h.fault.Delivers() || h.setting("Receive Maximum") == "" {
 		return ""
 	}
 	for _, row := range slices.Backward(h.sent()) {
@@ -252,8 +255,8 @@ func (h history) acknowledgement() string {
 
 func (h history) willDelay() string {
 	for _, row := range h.sent("CONNECT") {
-		if delay := row.value("Will Delay Interval"); delay > "0" {
-			expiry := cmp.Or(row.value("Session Expiry Interval"), "0")
+		if delay := row.Value("Will Delay Interval"); delay > "0" {
+			expiry := cmp.Or(row.Value("Session Expiry Interval"), "0")
 			return "Will Delay Interval " + delay + " and Session Expiry Interval " + expiry
 		}
 	}
@@ -299,7 +302,7 @@ func option(name string) func(history) string {
 }
 
 func (h history) topicAlias() string {
-	if slices.ContainsFunc(h.rows, func(row traceRow) bool { return row.value("Topic Alias") != "" }) {
+	if slices.ContainsFunc(h.rows, func(row dissect.Row) bool { return row.Value("Topic Alias") != "" }) {
 		return "a Topic Alias"
 	}
 	return ""

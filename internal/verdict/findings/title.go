@@ -1,51 +1,54 @@
-package reports
+package findings
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/mqttcheck/mqttcheck/internal/verdict/dissect"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 )
 
 // title says what the trace of an offence shows, and names its conditions. No other check has a part in it,
 // so a run of this check alone has the same title.
 func (o *offence) title() string {
-	title := "The client " + o.cause.title
-	if !o.subject.IsClient() {
+	subject := "the client"
+	title := "the client " + o.cause.title
+	if !o.ByClient {
+		subject = "the broker"
 		title = o.brokerTitle()
 	}
-	switch o.check.Confirmation {
-	case late:
-		section := Visible(clip(o.statement.Title, maxKeyBytes))
-		return "The " + o.subject.Noun() + " reacts late, after " + duration(o.check.LateMs) + " (" + section + ")"
-	case intermittent:
-		return "In one of two runs, " + inSentence(title)
+	switch {
+	case o.LateBy != "":
+		return subject + " reacts late, after " + o.LateBy + " (" + o.Section + ")"
+	case o.Intermittent:
+		return "in one of two runs, " + title
 	}
 	return title
 }
 
 // brokerTitle completes the title of a broker's cause from the trace.
 func (o *offence) brokerTitle() string {
-	_, rows := decode(o.check.Trace, o.statement.ID)
+	_, rows := dissect.Trace(o.Trace, o.Statement)
 	title, h := o.cause.titleOf([]*offence{o}), historyOf(rows)
-	fault, accepted := strings.CutPrefix(title, "The broker accepts ")
-	aboutValue := marksAreGuessed(o.check.Observed) || strings.Contains(o.check.Observed, " and should be ")
+	fault, accepted := strings.CutPrefix(title, "the broker accepts ")
 	switch refusal := h.refusalAfterTrigger(); {
-	case o.cause.plain && (o.act == unmarked || aboutValue): // the marks do not tell what is wrong
-		title = "The broker violates " + Visible(o.statement.ID)
-	case accepted && o.act == accepts && refusal.Type != "":
-		code, _, _ := strings.Cut(refusal.refusal(), " ")
-		title = "The broker sends " + refusal.Type + " " + code + " but leaves the connection open after " + fault
-	case o.cause.category != missingValidation && !o.circumstances["format"]:
+	case o.cause.plain && (o.act == unmarked || o.aboutValue()): // the marks do not tell what is wrong
+		title = "the broker violates " + o.Statement
+	case accepted && o.act == record.Accepts && refusal.Type != "":
+		code, _, _ := strings.Cut(refusal.Refusal(), " ")
+		title = "the broker sends " + refusal.Type + " " + code + " but leaves the connection open after " + fault
+	case o.cause.category != MissingValidation && !o.circumstances["format"]:
 		title = withConditions(title, h)
 	}
-	if o.cause.plain && !strings.Contains(title, o.statement.ID) {
-		title += " (" + Visible(bareID(o.statement.ID)) + ")"
+	if o.cause.plain && !strings.Contains(title, o.Statement) {
+		title += " (" + bareID(o.Statement) + ")"
 	}
 	return title
 }
 
-// inSentence returns a title with a small first letter.
-func inSentence(title string) string { return "t" + strings.TrimPrefix(title, "T") }
+func capitalised(title string) string { return strings.ToUpper(title[:1]) + title[1:] }
 
 // featureOf names the optional feature that a statement is about.
 var featureOf = map[string]string{
@@ -74,20 +77,20 @@ func (c *cause) titleOf(list []*offence) string {
 		}
 		return cmp.Or(enumerate(words), otherwise)
 	}
-	return "The broker " + strings.NewReplacer(
+	return "the broker " + strings.NewReplacer(
 		"{trigger}", all("a packet", func(o *offence) []string { return []string{o.trigger} }),
 		"{sent}", all("a packet", (*offence).wrongPacket),
 		"{missing}", all("the packet that is due", func(o *offence) []string { return []string{o.missing} }),
 		"{code}", all("a code", func(o *offence) []string { return []string{o.code} }),
 		"{properties}", all("properties", func(o *offence) []string { return o.altered }),
-		"{features}", all("a feature", func(o *offence) []string { return []string{featureOf[o.statement.ID]} }),
+		"{features}", all("a feature", func(o *offence) []string { return []string{featureOf[o.Statement]} }),
 		"{messages}", all(anyMessages, func(o *offence) []string { return []string{o.messages()} }),
 	).Replace(c.title)
 }
 
 // wrongPacket returns the type of the packet that the broker should not have sent so, if that is known.
 func (o *offence) wrongPacket() []string {
-	if marksAreGuessed(o.check.Observed) {
+	if o.Identity.Rule == record.ListAssertion {
 		return nil
 	}
 	return []string{o.sent}
@@ -97,7 +100,7 @@ func (o *offence) wrongPacket() []string {
 func enumerate(words []string) string {
 	const most = 5
 	if len(words) > most {
-		words = append(words[:most-1:most-1], plural(len(words)-most+1, "other", "others"))
+		words = append(words[:most-1:most-1], fmt.Sprint(len(words)-most+1, " others"))
 	}
 	if last := len(words) - 1; last > 0 {
 		return strings.Join(words[:last], ", ") + " and " + words[last]

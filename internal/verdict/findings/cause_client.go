@@ -1,10 +1,13 @@
-package reports
+package findings
 
 import (
 	"cmp"
 	_ "embed"
 	"strings"
 	"sync"
+
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
 // client_causes.tsv has the faults that the checks of a client name. The id of a row is the Cause of a violation.
@@ -12,7 +15,6 @@ import (
 //go:embed client_causes.tsv
 var clientCausesFile string
 
-// clientCauses is a variable so that a test can bring its own rows.
 var clientCauses = sync.OnceValue(func() map[string]cause { return parseClientCauses(clientCausesFile) })
 
 func parseClientCauses(file string) map[string]cause {
@@ -28,22 +30,22 @@ func parseClientCauses(file string) map[string]cause {
 
 // clientOffence returns the offence of a client. Its check names the cause, so the trace only tells how clearly
 // it shows the fault.
-func clientOffence(s *Statement, c *Check) *offence {
-	o := &offence{subject: aClient, statement: s, check: c, v5: statementInV5(s)}
-	for _, e := range c.Trace {
+func clientOffence(v Violation) *offence {
+	o := &offence{Violation: v, v5: statementInV5(v.Statement)}
+	for _, e := range v.Trace {
 		switch e.Role {
-		case RoleTrigger:
+		case wire.RoleTrigger:
 			o.trigger = e.Type
-		case RoleViolation:
-			o.act = sends
-		case RoleMissing:
-			o.act = omits
+		case wire.RoleViolation:
+			o.act = record.Sends
+		case wire.RoleMissing:
+			o.act = record.Omits
 		}
 	}
-	id := cmp.Or(clip(c.Cause, maxKeyBytes), strings.ReplaceAll(cmp.Or(o.v5, s.ID), "/", "-"))
+	id := cmp.Or(v.Identity.Rule, strings.ReplaceAll(cmp.Or(o.v5, v.Statement), "/", "-"))
 	row, known := clientCauses()[id]
 	if !known {
-		row = cause{id: id, category: wrongResponse, title: "violates " + Visible(s.ID), plain: true}
+		row = cause{id: id, category: WrongResponse, title: "violates " + v.Statement, plain: true}
 	}
 	o.cause = &row
 	return o

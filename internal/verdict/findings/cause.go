@@ -1,4 +1,4 @@
-package reports
+package findings
 
 import (
 	"cmp"
@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 )
 
 // causes.tsv has the faults that brokers are known to have. A violation belongs to the
@@ -58,7 +60,7 @@ func (p pattern) names(key string) bool {
 // among tells whether one of the patterns is about the offence.
 func (o *offence) among(patterns []pattern) bool {
 	return slices.ContainsFunc(patterns, func(p pattern) bool {
-		return (p.circumstance == "" || o.circumstances[p.circumstance]) && (p.names(o.statement.ID) || p.names(o.v5))
+		return (p.circumstance == "" || o.circumstances[p.circumstance]) && (p.names(o.Statement) || p.names(o.v5))
 	})
 }
 
@@ -79,13 +81,20 @@ func (c *cause) fits(o *offence) bool {
 	return true
 }
 
+func causeOf(o *offence) *cause {
+	if c := knownCause(o); c != nil {
+		return c
+	}
+	return plainCause(o)
+}
+
 // knownCause returns the row of an offence, or nil. Where no marks tell the act, a row
 // is taken only if there is no other.
 func knownCause(o *offence) *cause {
 	var found *cause
 	for _, c := range causes() {
 		switch {
-		case c.category == missingValidation && o.circumstances["format"]:
+		case c.category == MissingValidation && o.circumstances["format"]:
 		case o.act != unmarked && !slices.Contains(c.acts, string(o.act)) || !o.among(c.statements) || !c.fits(o):
 		case o.act != unmarked:
 			return c
@@ -100,28 +109,28 @@ func knownCause(o *offence) *cause {
 
 // plainCause is the cause of an offence that no row has: its title says no more than the marks do.
 func plainCause(o *offence) *cause {
-	key := cmp.Or(o.v5, o.statement.ID)
+	key := cmp.Or(o.v5, o.Statement)
 	id := strings.TrimSuffix(strings.ReplaceAll(key, "/", "-")+"-"+string(o.act), "-")
-	c := &cause{id: id, category: wrongResponse, plain: true}
+	c := &cause{id: id, category: WrongResponse, plain: true}
 	switch {
-	case o.act == accepts:
-		c.category, c.title = missingValidation, "does not close the connection after {trigger}"
-	case o.act == closes:
+	case o.act == record.Accepts:
+		c.category, c.title = MissingValidation, "does not close the connection after {trigger}"
+	case o.act == record.Closes:
 		c.title = "closes the connection after {trigger}"
-	case o.act == refuses:
+	case o.act == record.Refuses:
 		c.title = "answers {trigger} with {sent} {code}"
-	case o.act == omits && o.missing == "PUBLISH":
-		c.category, c.title = loss, "does not deliver {messages}"
-	case o.act == omits:
+	case o.act == record.Omits && o.missing == "PUBLISH":
+		c.category, c.title = Loss, "does not deliver {messages}"
+	case o.act == record.Omits:
 		c.title = "does not send {missing}"
-	case o.act == sends && o.circumstances["delivered-before"]:
-		c.category, c.title = wrongDelivery, "delivers a message again"
-	case o.act == sends && o.sent == "PUBLISH":
-		c.category, c.title = wrongDelivery, "sends a wrong or unexpected PUBLISH"
-	case o.act == sends:
+	case o.act == record.Sends && o.circumstances["delivered-before"]:
+		c.category, c.title = WrongDelivery, "delivers a message again"
+	case o.act == record.Sends && o.sent == "PUBLISH":
+		c.category, c.title = WrongDelivery, "sends a wrong or unexpected PUBLISH"
+	case o.act == record.Sends:
 		c.title = "sends a wrong or unexpected {sent}"
 	default:
-		c.title = "violates " + Visible(o.statement.ID)
+		c.title = "violates " + o.Statement
 	}
 	return c
 }
