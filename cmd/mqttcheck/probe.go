@@ -14,6 +14,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/base/words"
 	"github.com/mqttcheck/mqttcheck/internal/cli/settings"
 	"github.com/mqttcheck/mqttcheck/internal/engine/files"
+	"github.com/mqttcheck/mqttcheck/internal/engine/incident"
 	"github.com/mqttcheck/mqttcheck/internal/engine/message"
 	"github.com/mqttcheck/mqttcheck/internal/engine/preflight"
 	"github.com/mqttcheck/mqttcheck/internal/engine/supervisor"
@@ -119,11 +120,12 @@ func (a *app) measure(cmd *cobra.Command, f *runFlags, urls []string) (measured 
 	}
 	defer broker.Close()
 
-	kept := supervisor.Broker{Target: t, Process: broker, Say: func(format string, args ...any) {
+	supervised := preflight.Supervisor(t, supervisor.ProcessOf(broker))
+	investigator := incident.Investigator{Target: t, Broker: supervised, Say: func(format string, args ...any) {
 		fmt.Fprintln(a.stderr, "mqttcheck:", message.OneLine(fmt.Sprintf(format, args...)))
 	}}
-	measured.Profile, err = kept.Measure(ctx, versions)
-	measured.incidents = kept.Incidents
+	measured.Profile, err = investigator.Measure(ctx, versions)
+	measured.incidents = investigator.Incidents()
 	return measured, versions, exitOfPreflight(ctx, err)
 }
 

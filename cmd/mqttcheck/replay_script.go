@@ -8,6 +8,7 @@ import (
 	fuzzing "github.com/mqttcheck/mqttcheck/fuzz/campaign"
 	"github.com/mqttcheck/mqttcheck/internal/engine/preflight"
 	"github.com/mqttcheck/mqttcheck/internal/engine/scriptrun"
+	"github.com/mqttcheck/mqttcheck/internal/engine/supervisor"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/protocol"
 	"github.com/mqttcheck/mqttcheck/internal/proc"
 	"github.com/mqttcheck/mqttcheck/reports"
@@ -59,9 +60,7 @@ func (r *replayer) playScript(ctx context.Context, file scriptrun.File) (result 
 		if r.login != nil {
 			o.Enhanced = r.login.Enhanced
 		}
-		if process != nil {
-			o.Restart = func(ctx context.Context) error { return process.Restart(ctx, false) }
-		}
+		o.Broker = preflight.Supervisor(t, supervisor.ProcessOf(process))
 		result, err = scriptrun.Test(ctx, file, o)
 		r.gone = result.BrokerGone && process == nil && r.to.named
 		return err

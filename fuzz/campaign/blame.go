@@ -3,7 +3,6 @@ package campaign
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -16,6 +15,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/fuzz/play"
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
 	"github.com/mqttcheck/mqttcheck/fuzz/shrink"
+	"github.com/mqttcheck/mqttcheck/internal/engine/supervisor"
 )
 
 const (
@@ -292,12 +292,14 @@ func (c *campaign) aftermath(ctx context.Context, stop bool) []sighting {
 	}
 	seen := c.reports.take(ctx)
 	if len(seen) > 0 && abortsAfter(seen) {
-		c.awaitEnd()
+		c.supervisor.AwaitExit(c.whole)
 	}
-	if c.died() {
+	if c.supervisor.Exited() {
 		seen = c.crash(seen)
 	} else if !well {
-		seen = append(seen, unresponsive(nil), unresponsive(oracle.ErrNoConnection))
+		seen = append(seen,
+			unresponsive(&supervisor.Fault{State: supervisor.Stalled, Seen: "a new client gets no answer"}),
+			unresponsive(&supervisor.Fault{State: supervisor.Dead, Seen: oracle.ErrNoConnection.Error()}))
 	}
 	if len(seen) > 0 {
 		_ = c.restart(true)
@@ -307,13 +309,12 @@ func (c *campaign) aftermath(ctx context.Context, stop bool) []sighting {
 
 // well tells whether the broker answers soon, as one does that has nothing else to do.
 func (c *campaign) well(ctx context.Context) bool {
-	for begun := time.Now(); !c.died() && time.Since(begun) < c.timing.quickPatience; { // one that is about to end may end a connection first
-		err := c.health(ctx, "check", c.timing.quickPatience)
-		if err == nil || ctx.Err() != nil {
+	for begun := time.Now(); !c.supervisor.Exited() && time.Since(begun) < c.timing.quickPatience; { // one that is about to end may end a connection first
+		fault := c.supervisor.RoundTrip(ctx, c.timing.quickPatience)
+		if fault == nil || ctx.Err() != nil {
 			return true
 		}
-		if errors.Is(err, oracle.ErrNoConnection) {
-			c.awaitEnd()
+		if fault.State == supervisor.Dead {
 			break
 		}
 	}

@@ -24,6 +24,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/fuzz/play"
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
 	"github.com/mqttcheck/mqttcheck/internal/base/waitlock"
+	"github.com/mqttcheck/mqttcheck/internal/engine/supervisor"
 	"github.com/mqttcheck/mqttcheck/internal/proc"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -100,12 +101,13 @@ func FindingsDir(dir string) string { return filepath.Join(dir, "findings") }
 
 // campaign is the state of one.
 type campaign struct {
-	o       Options
-	timing  timing
-	gen     *generate.Generator
-	profile model.Profile
-	process *proc.Process
-	usage   resources
+	o          Options
+	timing     timing
+	gen        *generate.Generator
+	profile    model.Profile
+	process    *proc.Process
+	supervisor supervisor.Broker
+	usage      resources
 
 	gate    *gate
 	reports scanner
@@ -113,7 +115,6 @@ type campaign struct {
 	next      atomic.Uint64
 	greeted   atomic.Uint64 // clients that looked after the broker
 	prefixes  atomic.Uint64 // that were made for replays
-	started   atomic.Int64  // how often the broker was started again
 	incidents atomic.Int64  // how often it died or hung during the search
 	run       string        // what tells its clients from those of another campaign
 
@@ -260,6 +261,8 @@ func begin(ctx context.Context, o Options) (*campaign, error) {
 	c.readBaseline()
 	c.timing = *cmp.Or(o.timing, &defaultTiming)
 	c.next.Store(o.First)
+	c.supervisor.Control = c.health
+	c.supervisor.Redact = c.hide
 	if o.Start != nil {
 		command := *o.Start
 		command.Env, command.Output = append([]string{sanitizerEnv(os.Getenv)}, command.Env...), &c.reports
@@ -267,6 +270,7 @@ func begin(ctx context.Context, o Options) (*campaign, error) {
 		if c.process, err = proc.Start(ctx, command); err != nil {
 			return c, err
 		}
+		c.supervisor.Process = c.process
 		c.startTime = time.Since(c.begun)
 	}
 	if err := c.speak(ctx); err != nil {

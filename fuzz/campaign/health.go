@@ -10,6 +10,7 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/fuzz/oracle"
 	"github.com/mqttcheck/mqttcheck/internal/base/stack"
+	"github.com/mqttcheck/mqttcheck/internal/engine/supervisor"
 )
 
 // healthName names a client that nobody else is: one that took another over would
@@ -18,16 +19,21 @@ func (c *campaign) healthName(what string) string {
 	return fmt.Sprintf("mqttcheck-fuzz-health-%s-%s-%d", c.run, what, c.greeted.Add(1))
 }
 
-// health makes a round trip on a fresh connection. A broker that refuses the client,
+// health is the control round trip of a campaign. A broker that refuses the client,
 // as one that is full does, has answered; it is given some time.
-func (c *campaign) health(ctx context.Context, name string, patience time.Duration) error {
-	err := oracle.Healthy(ctx, c.o.Address, c.o.Login, c.o.Versions[0], c.healthName(name), patience)
-	if errors.Is(err, oracle.ErrRefused) {
+func (c *campaign) health(ctx context.Context, patience time.Duration) *supervisor.Fault {
+	err := oracle.Healthy(ctx, c.o.Address, c.o.Login, c.o.Versions[0], c.healthName("check"), patience)
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, oracle.ErrRefused):
 		c.note("%v at times: this is not reported", err)
 		idle(ctx, c.timing.healthEvery)
 		return nil
+	case errors.Is(err, oracle.ErrNoConnection):
+		return &supervisor.Fault{State: supervisor.Dead, Seen: err.Error()}
 	}
-	return err
+	return &supervisor.Fault{State: supervisor.Stalled, Seen: err.Error()}
 }
 
 // watch looks after the broker's health until the campaign is over: a bystander
@@ -39,11 +45,12 @@ func (c *campaign) watch(ctx context.Context) {
 	every(ctx, c.timing.healthEvery, func() {
 		n++
 		incidents := c.incidents.Load()
-		var harm, fresh error
+		var harm error
+		var fresh *supervisor.Fault
 		// A round trip of the bystander is not broken off: its connection would be out of step.
 		undisturbed := c.gate.beside(ctx, func(inner context.Context) {
 			if harm = by.check(ctx, c, n); harm == nil {
-				fresh = c.health(inner, fmt.Sprint(n), c.o.Patience)
+				fresh = c.health(inner, c.o.Patience)
 			}
 		})
 		if !undisturbed && harm == nil || ctx.Err() != nil || harm == nil && fresh == nil && !c.reports.pending() {
@@ -55,7 +62,7 @@ func (c *campaign) watch(ctx context.Context) {
 		// A broker that stood still for everybody harms nobody in particular, and
 		// one may end a connection for a reason of its own.
 		c.gate.beside(ctx, func(context.Context) {
-			if harm = nil; by.restarts == c.restarts() {
+			if harm = nil; by.restarts == c.supervisor.Generation() {
 				harm = by.client.Ping()
 			}
 		})
@@ -70,10 +77,6 @@ func (c *campaign) watch(ctx context.Context) {
 		}
 	})
 }
-
-// restarts counts how often the broker was started again, whatever for: what was
-// connected before saw its end.
-func (c *campaign) restarts() int64 { return c.started.Load() }
 
 // bystander is a client that has no part in the conversations.
 type bystander struct {
@@ -90,7 +93,7 @@ const mostTrips = 400
 // check has a round trip. A connection that could not be made is the business of
 // the fresh client.
 func (b *bystander) check(ctx context.Context, c *campaign, n int) error {
-	restarts := c.restarts()
+	restarts := c.supervisor.Generation()
 	if b.trips >= mostTrips || b.restarts != restarts {
 		b.leave()
 	}
@@ -123,60 +126,33 @@ func (c *campaign) blameBystander(err error) {
 
 // unwell tells whether the broker gives a first sign of not being well.
 func (c *campaign) unwell(ctx context.Context) (unwell bool) {
-	c.gate.whole(ctx, func(ctx context.Context) { unwell = c.died() || c.health(ctx, "doubt", c.o.Patience) != nil })
+	c.gate.whole(ctx, func(ctx context.Context) { unwell = c.supervisor.Exited() || c.health(ctx, c.o.Patience) != nil })
 	return unwell
 }
-
-// died tells whether the broker is a process of ours that has ended.
-func (c *campaign) died() bool { return c.process != nil && c.process.Alive() != nil }
-
-// awaitEnd gives a process of ours that takes no connection the time to end: its
-// sockets are closed a little before.
-func (c *campaign) awaitEnd() {
-	if c.process == nil {
-		return
-	}
-	timer := time.NewTimer(endTime)
-	defer timer.Stop()
-	select {
-	case <-c.process.Done():
-	case <-timer.C:
-	}
-}
-
-const endTime = time.Second
 
 // ill returns what a sanitizer has reported, and last the finding of a broker that is dead or
 // has not answered twice in a row.
 func (c *campaign) ill(ctx context.Context) []sighting {
-	var err error
-	for n := 0; n < 2 && !c.died() && (n == 0 || err != nil); n++ {
-		if err = c.health(ctx, fmt.Sprintf("again-%d", n), c.o.Patience); errors.Is(err, oracle.ErrNoConnection) && c.process != nil {
-			c.awaitEnd()
-			break
-		}
-	}
+	fault, _ := c.supervisor.Settle(ctx, c.o.Patience, 0)
 	reports := c.reports.take(ctx)
 	if len(reports) > 0 && abortsAfter(reports) {
-		c.awaitEnd()
+		c.supervisor.AwaitExit(c.whole)
 	}
 	switch {
-	case c.died():
+	case c.supervisor.Exited():
 		return c.crash(reports)
-	case err != nil && ctx.Err() == nil:
-		return append(reports, unresponsive(err))
+	case fault != nil && ctx.Err() == nil:
+		return append(reports, unresponsive(fault))
 	}
 	return reports
 }
 
 // unresponsive is the finding of a broker whose round trip failed, with no sign that it has ended.
-func unresponsive(err error) sighting {
-	f := oracle.Finding{Oracle: oracle.Hang, Key: "broker", Text: "a new client gets no answer"}
-	if errors.Is(err, oracle.ErrNoConnection) {
-		f.Oracle, f.Key = oracle.Crash, "no-connection"
-	}
-	if err != nil {
-		f.Text = err.Error()
+func unresponsive(fault *supervisor.Fault) sighting {
+	f := oracle.Finding{Oracle: oracle.Hang, Key: "broker", Text: fault.Seen}
+	if fault.State == supervisor.Dead {
+		f.Oracle = oracle.Crash
+		f.Key = "no-connection"
 	}
 	return sighting{f: f, key: key{rule: f.Name()}}
 }
@@ -184,9 +160,10 @@ func unresponsive(err error) sighting {
 // crash adds the finding of a process that has ended to the sanitizer's reports. It takes
 // the place of the last, if that is the last thing that the broker said.
 func (c *campaign) crash(reports []sighting) []sighting {
-	end := strings.TrimPrefix(c.process.Alive().Error(), "proc: ")
-	if _, how, ok := strings.Cut(end, " has ended: "); ok {
-		end = "the broker has ended: " + how // its command is not shown
+	death := c.supervisor.Death()
+	end := death.Seen
+	if death.Exit.Status != "" {
+		end = "the broker has ended: " + death.Exit.Status
 	}
 	output := c.hide(c.process.LastOutput())
 	var cause []string
@@ -244,9 +221,7 @@ func (c *campaign) restart(kill bool) error {
 	if err := c.lost(); err != nil {
 		return err
 	}
-	c.started.Add(1)
-	err := c.process.Restart(c.whole, kill)
-	c.started.Add(1) // who connected meanwhile may have done so to the old one
+	err := c.supervisor.Restart(c.whole, kill, nil)
 	c.usage.forget()
 	if kill {
 		c.reports.cutOff()

@@ -67,7 +67,7 @@ func (c *campaign) playAlone(ctx context.Context, p played, o oracle.Options) pl
 	begun := time.Now()
 	p.log, p.found = oracle.Examine(ctx, renamed(p.Script, p.Prefix, p.as), p.as, o)
 	c.remember(p.Case)
-	if !c.died() {
+	if !c.supervisor.Exited() {
 		oracle.Tidy(ctx, p.log, p.as, o)
 	}
 	c.gate.unlock()
@@ -83,7 +83,7 @@ func (c *campaign) playAlone(ctx context.Context, p played, o oracle.Options) pl
 // restartInScript restarts the broker for a script, whose player has it alone. One that has
 // died stays so: the restart would hide that.
 func (c *campaign) restartInScript(context.Context) error {
-	if c.died() {
+	if c.supervisor.Exited() {
 		return c.process.Alive()
 	}
 	return c.restart(false)

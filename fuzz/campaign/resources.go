@@ -231,7 +231,7 @@ func (c *campaign) lookForBusyLoop(ctx context.Context) {
 		return
 	}
 	// One that hangs is seen to elsewhere.
-	if c.busy(ctx) && ctx.Err() == nil && c.health(ctx, "busy", c.o.Patience) == nil {
+	if c.busy(ctx) && ctx.Err() == nil && c.health(ctx, c.o.Patience) == nil {
 		c.foundBusy(ctx, t)
 	}
 }

@@ -68,15 +68,23 @@ var ErrCrashed = errors.New("the broker has crashed")
 
 // failure is a whole message of one line, which matches a kind of error.
 type failure struct {
-	text string
-	kind error
+	text   string
+	kind   error
+	status string // see Status
 }
 
 func (f failure) Error() string        { return "proc: " + f.text }
 func (f failure) Is(target error) bool { return target == f.kind }
 
 func failf(kind error, format string, args ...any) error {
-	return failure{fmt.Sprintf(format, args...), kind}
+	return failure{text: fmt.Sprintf(format, args...), kind: kind}
+}
+
+// Status returns the exit code or the signal in an error of Alive, in words. It is empty if neither is known.
+func Status(err error) string {
+	var f failure
+	errors.As(err, &f)
+	return f.status
 }
 
 // Process is a broker that was started. It is safe for concurrent use.
@@ -182,7 +190,8 @@ func (p *Process) exit(j *job) error {
 	if bySignal(j.err, syscall.SIGSEGV, syscall.SIGABRT, syscall.SIGBUS, syscall.SIGILL, syscall.SIGFPE) {
 		kind = ErrCrashed
 	}
-	return failf(kind, "%s has ended: %s", p.command.Args[0], describe(j.err))
+	status := describe(j.err)
+	return failure{text: p.command.Args[0] + " has ended: " + status, kind: kind, status: status}
 }
 
 // awaitReady waits until every listener has answered.

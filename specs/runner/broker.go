@@ -6,33 +6,38 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/engine/files"
+	"github.com/mqttcheck/mqttcheck/internal/engine/incident"
 	"github.com/mqttcheck/mqttcheck/internal/engine/message"
 	"github.com/mqttcheck/mqttcheck/internal/engine/preflight"
 	"github.com/mqttcheck/mqttcheck/internal/engine/supervisor"
 	"github.com/mqttcheck/mqttcheck/internal/proc"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
 
 // broker is the broker under test.
 type broker struct {
-	supervisor.Broker
+	incident.Investigator
 	preflight.Profile
+	process *proc.Process // nil unless the run has started the broker
 }
 
 // connect starts the broker if the plan says so, and runs the preflight. The caller stops the
 // broker, also after an error.
 func (p plan) connect(ctx context.Context, show *progress) (b *broker, err error) {
 	say := func(format string, args ...any) { show.Say("%s", message.OneLine(fmt.Sprintf(format, args...))) }
-	b = &broker{Broker: supervisor.Broker{Target: p.target, Hook: p.Restart, Say: say}}
+	b = &broker{Investigator: incident.Investigator{Target: p.target, Say: say}}
 	if p.Origin.Embedded {
 		b.Target.Also = nil // its listeners are known to be right
 	}
 	if p.Start != "" {
-		if b.Process, err = p.start(ctx, p.hooks(), b.Target, show); err != nil {
+		if b.process, err = p.start(ctx, p.hooks(), b.Target, show); err != nil {
 			return b, fmt.Errorf("cannot start the broker: %s", preflight.Redact(b.Target, message.Of(err)))
 		}
 	}
+	b.Broker = preflight.Supervisor(b.Target, supervisor.ProcessOf(b.process))
+	b.Broker.Hook = p.Restart
 	b.Profile, err = b.Measure(ctx, p.selection.Versions)
 	return b, err
 }
@@ -44,11 +49,19 @@ func (p plan) start(ctx context.Context, hooks proc.Hooks, t probe.Target, show 
 }
 
 // stop ends the broker if the run has started it.
-func (b *broker) stop() { b.Process.Close() }
+func (b *broker) stop() { b.process.Close() }
 
 // untested returns the result of a run that ends with its preflight.
 func (p plan) untested(b *broker, started time.Time, why error, gone bool) reports.Result {
 	info := p.info(b.Profile)
-	info.Started, info.Incidents, info.BrokerGone = started, b.Incidents, gone
+	info.Started = started
+	info.BrokerGone = gone
+	b.addOutages(&info)
 	return files.Untested(info, why)
+}
+
+// addOutages brings the outages and incidents of a run up to date.
+func (b *broker) addOutages(info *reports.RunInfo) {
+	info.Incidents = b.Incidents()
+	record.In(info).Outages = b.Outages()
 }

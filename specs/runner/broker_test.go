@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mqttcheck/mqttcheck/internal/engine/scheduler"
+	"github.com/mqttcheck/mqttcheck/internal/engine/incident"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/brokertest"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/reference"
@@ -152,7 +152,7 @@ func TestABrokerThatDiesEndsTheRun(t *testing.T) {
 		if code := result.ExitCode(); code != 3 || !result.Run.BrokerGone || !result.Run.Partial {
 			t.Errorf("exit %d, broker gone %v, partial %v", code, result.Run.BrokerGone, result.Run.Partial)
 		}
-		if !strings.Contains(talk, scheduler.StopGone) {
+		if !strings.Contains(talk, incident.StopGone) {
 			t.Errorf("nothing is said of it: %q", talk)
 		}
 		wantFinding(t, result, reports.Died, deepest)

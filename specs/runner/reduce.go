@@ -5,10 +5,8 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/mqttcheck/mqttcheck/internal/engine/control"
 	"github.com/mqttcheck/mqttcheck/internal/engine/reduce"
 	"github.com/mqttcheck/mqttcheck/internal/engine/scheduler"
-	"github.com/mqttcheck/mqttcheck/internal/engine/supervisor"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/evidence"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/reports"
@@ -27,17 +25,11 @@ func (p plan) newReducer(ctx context.Context, b *broker, o *scheduler.Options, s
 		return nil
 	}
 	options := reduce.Options{
-		Target: o.Target, Evidence: evidence.Of(&o.Target), Avoid: b.Hazards.Avoid(), Idle: o.Idle,
+		Target: o.Target, Evidence: evidence.Of(&o.Target), Avoid: b.Hazards.Avoid(), Idle: b.Idle,
 		References: reduce.ReferencesOf(&p), Disturbs: p.disturbs, Say: show.Say,
 	}
 	if b.CanRestart() {
-		options.Revive = func(ctx context.Context) bool {
-			fault := b.lastingFault(ctx)
-			if fault != nil {
-				_ = b.Restart(ctx, true) // a broker that stays away fails the round trip at the end
-			}
-			return fault != nil
-		}
+		options.Revive = b.Revive
 	}
 	reducer := reduce.New(ctx, options)
 	o.Claim = reducer.Yield
@@ -54,31 +46,17 @@ func (p plan) disturbs(id string) bool {
 
 // finishReducing adds the reductions to the record of a run. If the broker does not survive them, that is an incident.
 func finishReducing(
-	ctx context.Context, reducer *reduce.Reducer, b *broker, o scheduler.Options, out scheduler.Outcome, info *reports.RunInfo, show *progress,
+	ctx context.Context, reducer *reduce.Reducer, b *broker, o scheduler.Options, out scheduler.Outcome, info *reports.RunInfo,
 ) {
-	end := reduce.End{Disturbed: len(out.Incidents) > 0, Crowded: out.Crowded, Avoid: out.Avoid, Permits: o.Target.Permits}
+	end := reduce.End{Disturbed: b.Frail(), Crowded: out.Crowded, Avoid: b.Hazards.Avoid(), Permits: o.Target.Permits}
 	if out.Stopped != "" && out.Stopped != scheduler.StopFailFast {
 		end.Obstacle = errors.New("the run ended early")
 	}
 	run := record.In(info)
 	run.Reductions = reducer.Finish(reports.Build(*info, nil), end)
 	run.Leftovers = append(run.Leftovers, reducer.Close()...)
-	if len(run.Reductions) == 0 || end.Obstacle != nil {
-		return
+	if len(run.Reductions) > 0 && end.Obstacle == nil {
+		b.AfterReduction(ctx)
 	}
-	if fault := b.lastingFault(ctx); fault != nil {
-		incident := supervisor.Incident(fault)
-		incident.Observed += ", while failures were being reduced"
-		info.Incidents = append(info.Incidents, incident)
-		show.Say("%s while failures were being reduced; --no-reduce leaves that out", supervisor.Deed(incident.Kind))
-	}
-}
-
-// lastingFault returns why the broker does not serve. A broker that is only full has no fault.
-func (b *broker) lastingFault(ctx context.Context) *control.Fault {
-	fault := b.Broker.RoundTrip(ctx, 4*b.Target.Timeout)
-	if fault == nil || fault.Full() || fault.State == control.Refusing || ctx.Err() != nil {
-		return nil
-	}
-	return fault
+	b.addOutages(info)
 }

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/engine/control"
+	"github.com/mqttcheck/mqttcheck/internal/engine/incident"
 	"github.com/mqttcheck/mqttcheck/internal/engine/manners"
 	"github.com/mqttcheck/mqttcheck/internal/engine/preflight"
 	"github.com/mqttcheck/mqttcheck/internal/engine/scheduler"
@@ -82,8 +83,8 @@ func (p plan) run(ctx context.Context, started time.Time, show *progress) (repor
 	case err != nil:
 		return p.untested(b, started, err, true), runError{ErrNoBroker, err}
 	case b.Gone():
-		return p.untested(b, started, errors.New(scheduler.StopGone), true), ctx.Err()
-	case p.FailFast && len(b.Incidents) > 0 && b.Incidents[0].Kind == reports.Died:
+		return p.untested(b, started, errors.New(incident.StopGone), true), ctx.Err()
+	case p.FailFast && b.Died():
 		return p.untested(b, started, errors.New(scheduler.StopFailFast), false), ctx.Err()
 	}
 
@@ -102,17 +103,18 @@ func (p plan) run(ctx context.Context, started time.Time, show *progress) (repor
 	o := scheduler.Options{
 		Target: b.Apply(prepared), Procs: p.Procs, Seed: p.Seed, Shuffle: p.Shuffle,
 		Deadline: started.Add(p.maxTime()), FailFast: p.FailFast,
-		Control: b.Broker.RoundTrip, Hazards: b.Hazards, Abort: p.Abort, Progress: show, LateDeaths: p.lateDeaths,
+		Investigator: &b.Investigator, Abort: p.Abort, Progress: show, LateDeaths: p.lateDeaths,
 	}
 	watched, err := limit(ctx, &o)
 	if err != nil {
 		return reports.Result{}, err
 	}
-	b.Control = control.Calibrate(ctx, watched)
-	o.Idle = b.Control.Idle
-	if b.CanRestart() {
-		o.Restart = func(kill bool) error { return b.Restart(ctx, kill) }
-	}
+	trips := control.Calibrate(ctx, watched)
+	b.Target = o.Target
+	b.Idle = trips.Idle
+	b.Broker.Control = trips.RoundTrip
+	b.Broker.Watch(ctx, trips.Connectors())
+	defer b.Broker.StopWatching()
 	reducer := p.newReducer(ctx, b, &o, show)
 	o.Interim = p.follower(b.Profile, reducer, show)
 	show.begin(len(checks))
@@ -121,15 +123,17 @@ func (p plan) run(ctx context.Context, started time.Time, show *progress) (repor
 
 	info := p.info(b.Profile)
 	info.Started, info.Duration = started, time.Since(started)
-	info.PartialReason, info.Incidents = out.Stopped, slices.Concat(b.Incidents, out.Incidents)
-	info.Interrupted, info.BrokerGone = out.Stopped == scheduler.StopInterrupted, out.Stopped == scheduler.StopGone || out.Stopped == scheduler.StopNoRestart
+	info.PartialReason = out.Stopped
+	info.Interrupted = out.Stopped == scheduler.StopInterrupted
+	info.BrokerGone = out.Stopped == incident.StopGone || out.Stopped == incident.StopNoRestart
 	out.Record.Trials = selectedTrials(b.Trials, checks)
 	out.Record.Leftovers = append(out.Record.Leftovers, b.Leftovers...)
-	record.Publish(ctx, out.Record)
 	*record.In(&info) = out.Record
+	b.addOutages(&info)
 	if reducer != nil {
-		finishReducing(ctx, reducer, b, o, out, &info, show)
+		finishReducing(ctx, reducer, b, o, out, &info)
 		info.Duration = time.Since(started)
 	}
+	record.Publish(ctx, *record.In(&info))
 	return reports.Build(info, nil), nil
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/base/setup"
 	"github.com/mqttcheck/mqttcheck/internal/engine/message"
 	"github.com/mqttcheck/mqttcheck/internal/engine/preflight"
+	"github.com/mqttcheck/mqttcheck/internal/engine/supervisor"
 	"github.com/mqttcheck/mqttcheck/internal/proc"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
@@ -79,8 +80,8 @@ func (p plan) startVariant(ctx context.Context, v *variant, versions []string, s
 	var err error
 	if hooks.Start == "" {
 		err = measure()
-	} else if v.Process, err = p.start(ctx, proc.Hooks{Start: hooks.Start, Stop: hooks.Stop, Timeout: p.StartTimeout}, v.Target, show); err == nil {
-		err = v.AwaitLoaded(ctx, measure)
+	} else if v.process, err = p.start(ctx, proc.Hooks{Start: hooks.Start, Stop: hooks.Stop, Timeout: p.StartTimeout}, v.Target, show); err == nil {
+		err = preflight.Supervisor(v.Target, supervisor.ProcessOf(v.process)).AwaitLoaded(ctx, measure)
 	} else {
 		v.notStarted = preflight.Redact(v.Target, message.Of(err))
 	}

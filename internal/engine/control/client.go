@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/base/sockerr"
+	"github.com/mqttcheck/mqttcheck/internal/engine/supervisor"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/peer"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -16,13 +17,14 @@ import (
 
 // client is an accepted connection with a clean Session.
 type client struct {
-	conn     *wire.Conn
-	topic    string
-	qos      byte // the highest that it may use
-	wait     time.Duration
-	deadline time.Time
-	release  func() bool
-	gentle   bool // it lets the broker close first
+	conn      *wire.Conn
+	topic     string
+	qos       byte // the highest that it may use
+	wait      time.Duration
+	keepAlive time.Duration
+	deadline  time.Time
+	release   func() bool
+	gentle    bool // it lets the broker close first
 }
 
 // clients numbers the clients: each has a Client Identifier of its own, since a broker
@@ -30,7 +32,7 @@ type client struct {
 var clients atomic.Int64
 
 // connect sends a plain CONNECT. wait bounds all that the client does.
-func connect(ctx context.Context, t probe.Target, v wire.Version, wait time.Duration) (*client, *Fault) {
+func connect(ctx context.Context, t probe.Target, v wire.Version, wait time.Duration) (*client, *supervisor.Fault) {
 	n := clients.Add(1)
 	wait = wait.Round(100 * time.Millisecond) // it is shown
 	c := &client{topic: fmt.Sprintf("%s%s/c%d", t.TopicRoot(), t.RunID, n), qos: 1, gentle: t.Rules.Safe && t.Permits == nil, wait: wait, deadline: time.Now().Add(wait)}
@@ -45,22 +47,28 @@ func connect(ctx context.Context, t probe.Target, v wire.Version, wait time.Dura
 	id := fmt.Sprintf("%s%sxc%d", t.IDRoot(), t.RunID, n)
 	_ = conn.Send(peer.Connect(id, t.OrdinaryKeepAlive(v), t.Username, t.Password)) // the read tells
 	r, status := conn.Take(c.deadline, func(r wire.Received) bool { return r.Type == wire.CONNACK })
-	var fault *Fault
+	var fault *supervisor.Fault
 	switch {
 	case status == wire.TimedOut:
-		fault = &Fault{State: Stalled, Seen: fmt.Sprintf("no CONNACK within %s", wait)}
+		fault = &supervisor.Fault{State: supervisor.Stalled, Seen: fmt.Sprintf("no CONNACK within %s", wait)}
 	case status == wire.Ended:
-		fault = &Fault{State: Closing, Seen: "the connection is closed without CONNACK"}
+		fault = &supervisor.Fault{State: supervisor.Closing, Seen: "the connection is closed without CONNACK"}
 	default: // whatever else is wrong with the CONNACK is for the checks
 		if code, _ := peer.ConnackCode(r); code != 0 {
-			fault = &Fault{State: Refusing, Seen: fmt.Sprintf("CONNACK refuses the client with code 0x%02x", code)}
+			fault = &supervisor.Fault{State: supervisor.Refusing, Seen: fmt.Sprintf("CONNACK refuses the client with code 0x%02x", code)}
 		}
 	}
 	if fault != nil {
 		c.close()
 		return nil, fault
 	}
+	c.keepAlive = time.Duration(t.OrdinaryKeepAlive(v)) * time.Second
 	if ack, ok := r.Packet.(wire.Connack); ok {
+		for _, p := range ack.Properties {
+			if p.ID == wire.ServerKeepAlive && p.Int > 0 {
+				c.keepAlive = time.Duration(p.Int) * time.Second
+			}
+		}
 		c.qos = min(c.qos, peer.MaximumQoS(ack))
 	}
 	return c, nil
@@ -68,23 +76,23 @@ func connect(ctx context.Context, t probe.Target, v wire.Version, wait time.Dura
 
 // unreachable tells why there is no connection. It leaves the error's text out, which
 // may hold the credentials of a URL.
-func unreachable(err error, wait time.Duration) *Fault {
+func unreachable(err error, wait time.Duration) *supervisor.Fault {
 	var late net.Error
 	switch {
 	case sockerr.Exhausted(err):
-		return &Fault{State: Closing, Seen: "this machine is out of ports or file descriptors"}
+		return &supervisor.Fault{State: supervisor.Closing, Seen: "this machine is out of ports or file descriptors"}
 	case sockerr.Refused(err):
-		return &Fault{State: Dead, Seen: "the connection is refused"}
+		return &supervisor.Fault{State: supervisor.Dead, Seen: "the connection is refused"}
 	case errors.As(err, &late) && late.Timeout():
-		return &Fault{State: Stalled, Seen: fmt.Sprintf("no connection within %s", wait)}
+		return &supervisor.Fault{State: supervisor.Stalled, Seen: fmt.Sprintf("no connection within %s", wait)}
 	}
-	return &Fault{State: Closing, Seen: "no connection can be opened"}
+	return &supervisor.Fault{State: supervisor.Closing, Seen: "no connection can be opened"}
 }
 
 // echo has the client send itself a message: at QoS 0, which a loaded server may drop,
 // and also at QoS 1 where that is granted. With repeat it sends more while none comes: a
 // subscription may take effect late.
-func (c *client) echo(repeat bool) *Fault {
+func (c *client) echo(repeat bool) *supervisor.Fault {
 	_ = c.conn.Send(wire.Subscribe{ID: 1, Subscriptions: []wire.Subscription{{Filter: c.topic, QoS: c.qos}}})
 	r, fault := c.await("SUBACK", func(r wire.Received) bool { return r.Type == wire.SUBACK })
 	if fault != nil {
@@ -110,7 +118,7 @@ func (c *client) echo(repeat bool) *Fault {
 	return fault
 }
 
-func (c *client) await(what string, match func(wire.Received) bool) (wire.Received, *Fault) {
+func (c *client) await(what string, match func(wire.Received) bool) (wire.Received, *supervisor.Fault) {
 	r, status := c.conn.Take(c.deadline, match)
 	switch status {
 	case wire.TimedOut:
@@ -122,13 +130,13 @@ func (c *client) await(what string, match func(wire.Received) bool) (wire.Receiv
 }
 
 // unserved is the fault of an accepted client. A broker that names a limit is only full.
-func (c *client) unserved(seen string) *Fault {
+func (c *client) unserved(seen string) *supervisor.Fault {
 	for _, r := range c.conn.All() {
 		if codes := wire.Codes(r.Packet); len(codes) > 0 && peer.AtLimit(codes[0]) {
-			return &Fault{State: Refusing, Seen: fmt.Sprintf("%s names a limit with code 0x%02x", r.Type, codes[0])}
+			return &supervisor.Fault{State: supervisor.Refusing, Seen: fmt.Sprintf("%s names a limit with code 0x%02x", r.Type, codes[0])}
 		}
 	}
-	return &Fault{State: NotRouting, Seen: seen}
+	return &supervisor.Fault{State: supervisor.NotRouting, Seen: seen}
 }
 
 func (c *client) leave() {

@@ -10,33 +10,11 @@ import (
 	"sync"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/engine/supervisor"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/protocol"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
-
-// State is how a broker fails the round trip.
-type State int
-
-// The states, the worst first.
-const (
-	Dead       State = iota // nobody listens
-	Stalled                 // no CONNACK comes
-	NotRouting              // it accepts the client and does not deliver
-	Closing                 // it closes without CONNACK: it is full, or a proxy for a dead one
-	Refusing                // it refuses the CONNECT that it used to accept, or names a limit: it is full
-)
-
-// Fault is a round trip that failed.
-type Fault struct {
-	State State
-	Seen  string
-	// Site, Place and Output are as in reports.Incident, for a broker whose process has ended.
-	Site, Place, Output string
-}
-
-// Full tells whether the broker may only lack room for another client.
-func (f *Fault) Full() bool { return f.State == Closing || f.State == Refusing }
 
 // Control makes round trips on one broker. It demands in each version only what the
 // broker could do before the run.
@@ -86,7 +64,7 @@ func Calibrate(ctx context.Context, t probe.Target) *Control {
 		}
 		if r.fault == nil {
 			c.Idle = min(cmp.Or(c.Idle, r.took), r.took)
-		} else if r.fault.State == NotRouting {
+		} else if r.fault.State == supervisor.NotRouting {
 			c.routes[i].delivers = false
 		}
 	}
@@ -96,13 +74,17 @@ func Calibrate(ctx context.Context, t probe.Target) *Control {
 
 // RoundTrip returns nil if the broker serves in every version, and else the worst
 // fault. wait bounds the round trip of one client.
-func (c *Control) RoundTrip(ctx context.Context, wait time.Duration) *Fault {
-	var faults []*Fault
+func (c *Control) RoundTrip(ctx context.Context, wait time.Duration) *supervisor.Fault {
+	var faults []*supervisor.Fault
 	for i, r := range c.each(ctx, wait) {
 		// The broker may have room for one client only, or have closed this one together
 		// with the client of a check. What is wrong with the broker itself lasts.
 		if r.fault != nil && r.took < wait/2 {
+			first := r.fault
 			r = c.try(ctx, c.routes[i], wait)
+			if r.fault == nil && first.State == supervisor.Dead {
+				r.fault = &supervisor.Fault{State: supervisor.Interrupted, Seen: first.Seen}
+			}
 		}
 		if r.fault != nil {
 			faults = append(faults, r.fault)
@@ -111,11 +93,11 @@ func (c *Control) RoundTrip(ctx context.Context, wait time.Duration) *Fault {
 	if len(faults) == 0 {
 		return nil
 	}
-	return slices.MinFunc(faults, func(a, b *Fault) int { return cmp.Compare(a.State, b.State) })
+	return slices.MinFunc(faults, func(a, b *supervisor.Fault) int { return cmp.Compare(a.State, b.State) })
 }
 
 type result struct {
-	fault *Fault
+	fault *supervisor.Fault
 	took  time.Duration
 }
 

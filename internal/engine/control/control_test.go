@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/base/network"
+	"github.com/mqttcheck/mqttcheck/internal/engine/supervisor"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/brokertest"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/virtual"
 	"github.com/mqttcheck/mqttcheck/reference"
@@ -45,15 +46,15 @@ func TestAHealthyBrokerPassesAndKeepsNothing(t *testing.T) {
 func TestEachFaultIsToldApart(t *testing.T) {
 	inVirtualTime(t, func(t testing.TB) {
 		const short, long = 300 * time.Millisecond, time.Minute
-		for want, tc := range map[State]struct {
+		for want, tc := range map[supervisor.State]struct {
 			url  string
 			wait time.Duration
 		}{
-			Dead:       {brokertest.Nobody(t), long},
-			Stalled:    {brokertest.Listen(t, brokertest.Silence), short},
-			NotRouting: {brokertest.Listen(t, acceptsAndCloses), long},
-			Closing:    {brokertest.Listen(t, func(net.Conn) {}), long},
-			Refusing:   {brokertest.Listen(t, brokertest.Answering("\x20\x02\x00\x05")), long},
+			supervisor.Dead:       {brokertest.Nobody(t), long},
+			supervisor.Stalled:    {brokertest.Listen(t, brokertest.Silence), short},
+			supervisor.NotRouting: {brokertest.Listen(t, acceptsAndCloses), long},
+			supervisor.Closing:    {brokertest.Listen(t, func(net.Conn) {}), long},
+			supervisor.Refusing:   {brokertest.Listen(t, brokertest.Answering("\x20\x02\x00\x05")), long},
 		} {
 			c := &Control{target: targetAt(t, tc.url), routes: []route{{version: wire.V311, delivers: true}}}
 			if fault := c.RoundTrip(t.Context(), tc.wait); fault == nil || fault.State != want {
@@ -83,10 +84,10 @@ func TestOnlyWhatWorkedBeforeTheRunIsDemanded(t *testing.T) {
 
 func TestALimitThatTheBrokerNamesIsNoLossOfRouting(t *testing.T) {
 	inVirtualTime(t, func(t testing.TB) {
-		for answer, want := range map[string]State{
-			"\x90\x04\x00\x01\x00\x97": Refusing, // SUBACK
-			"\xe0\x02\x96\x00":         Refusing, // DISCONNECT
-			"\x90\x04\x00\x01\x00\x80": NotRouting,
+		for answer, want := range map[string]supervisor.State{
+			"\x90\x04\x00\x01\x00\x97": supervisor.Refusing, // SUBACK
+			"\xe0\x02\x96\x00":         supervisor.Refusing, // DISCONNECT
+			"\x90\x04\x00\x01\x00\x80": supervisor.NotRouting,
 		} {
 			url := brokertest.Listen(t, func(c net.Conn) {
 				in := bufio.NewReader(c)

@@ -20,11 +20,12 @@ type Observer struct {
 
 // Trial is a step of the preflight that has ended.
 type Trial struct {
-	ID      string      // such as v5/profile/retain
-	Trace   *wire.Trace // nil for a step that keeps none
-	Version wire.Version
-	Worked  bool
-	ShutOut bool // the broker accepted no client, although no other trial was running
+	ID         string      // such as v5/profile/retain
+	Trace      *wire.Trace // nil for a step that keeps none
+	Version    wire.Version
+	Worked     bool
+	TurnedAway bool // the broker rejected a client
+	ShutOut    bool // the broker accepted no client, although no other trial was running
 }
 
 func (o Observer) ended(v wire.Version, name string, t Trial) (harm string) {
@@ -63,6 +64,7 @@ func (t *trial) observed(name string, try func(*trial) probe.Support) probe.Supp
 	}
 	support := t.perform(try)
 	seen := Trial{Trace: t.trace, Worked: support.State == probe.Works, ShutOut: t.alone && t.turnedAway && len(t.clients) == 0}
+	seen.TurnedAway = t.turnedAway
 	if harm := o.ended(t.version, name, seen); harm != "" {
 		t.harms.Store(key, harm)
 		return unknown("%s", harm)

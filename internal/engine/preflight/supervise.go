@@ -10,6 +10,7 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/internal/base/sockerr"
 	"github.com/mqttcheck/mqttcheck/internal/base/target"
+	"github.com/mqttcheck/mqttcheck/internal/engine/supervisor"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/protocol"
 	"github.com/mqttcheck/mqttcheck/internal/proc"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -35,6 +36,12 @@ func Supervised(h proc.Hooks, t probe.Target, abort <-chan struct{}, say func(li
 		})
 	}
 	return &c
+}
+
+// Supervisor returns the supervisor for the broker of a target. The process may be nil. The caller sets Control.
+func Supervisor(t probe.Target, process supervisor.Process) *supervisor.Broker {
+	redact := func(text string) string { return Redact(t, text) }
+	return &supervisor.Broker{Process: process, Redact: redact, Secrets: t.Privacy().Secrets}
 }
 
 // eachNode returns a target for each node of a cluster, or the one of a single broker.

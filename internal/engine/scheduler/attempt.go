@@ -16,6 +16,7 @@ type attempt struct {
 	exchanges []hazard.Exchange
 
 	kind     kind
+	dealt    time.Time // when its batch went to the child
 	began    time.Time
 	unseen   map[string]bool // what its batch was told
 	shared   bool            // other checks ran meanwhile
@@ -33,3 +34,9 @@ func unreported(ch Check) attempt { return attemptOf(ch, record.Attempt{Check: c
 
 // verdict asks the grader what the attempt amounts to by itself, without --strict.
 func (a attempt) verdict() record.Verdict { return grade.Alone(a.facts, false) }
+
+// traceOnly returns the attempt without its results, which the record has as a void attempt.
+func (a attempt) traceOnly() attempt {
+	a.facts = record.Attempt{Check: a.facts.Check, Duration: a.facts.Duration, Trace: a.facts.Trace}
+	return a
+}

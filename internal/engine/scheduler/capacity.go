@@ -108,7 +108,8 @@ func (c *coordinator) turnedAway(a attempt) {
 		c.giveUp(a, record.BrokerFull, noRoom)
 		return
 	case n >= maxRejections:
-		a.kind, c.incidents.isolation[a.Name] = last, solitary
+		a.kind = last
+		c.isolation.makeSolitary(a.Name)
 	}
 	c.setAside(a, record.BrokerFull, noRoom)
 	c.queues.again(a.kind, a.Check)

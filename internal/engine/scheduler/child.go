@@ -127,8 +127,7 @@ func (c *child) runBatch(b batch) error {
 	watch := &hazard.Watch{Avoid: b.Avoid}
 	if b.Restart {
 		hazard.Set(&target, watch)
-		target.Restart = func(kill bool) error { return c.ask(line{Ask: askRestart, Kill: kill}) }
-		target.Alive = func() error { return c.ask(line{Ask: askAlive}) }
+		target.Restart = func(kill bool) error { return c.ask(line{Restart: true, Kill: kill}) }
 	}
 	if b.KeepEvidence {
 		evidence.Set(&target, &evidence.Store{})
@@ -166,7 +165,7 @@ func (c *child) ask(l line) error {
 	c.asking.Lock()
 	defer c.asking.Unlock()
 	if err := c.write(l); err != nil {
-		return fmt.Errorf("scheduler: ask for %s: %w", l.Ask, err)
+		return fmt.Errorf("scheduler: ask for a restart: %w", err)
 	}
 	a, ok := <-c.answers
 	switch {

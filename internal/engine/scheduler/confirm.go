@@ -44,7 +44,7 @@ func (c *coordinator) unfair(r *result) bool {
 
 // plan queues the second runs that are due. The quickest check with an absence confirms it.
 func (c *coordinator) plan() {
-	if !c.doubts.changed || c.incidents.hunting {
+	if !c.doubts.changed || c.purpose != regular {
 		return
 	}
 	c.doubts.changed = false
@@ -86,7 +86,7 @@ func (c *coordinator) plan() {
 // dropOptional takes out of the queues what the run has no more time for: all but the
 // first confirmation of each absence, and results that a limit of the broker may explain.
 func (c *coordinator) dropOptional() {
-	if c.incidents.hunting {
+	if c.purpose != regular {
 		return
 	}
 	for _, k := range []kind{second, last} {
@@ -99,8 +99,8 @@ func (c *coordinator) dropOptional() {
 
 // secondRun takes in what a check showed when it ran again.
 func (c *coordinator) secondRun(first *result, a attempt) {
-	if c.capacity.crowded && c.crowdedOut(a) && c.incidents.isolation[a.Name] < solitary {
-		c.incidents.isolation[a.Name] = solitary
+	if c.capacity.crowded && c.crowdedOut(a) && !c.isolation.solitary(a.Name) {
+		c.isolation.makeSolitary(a.Name)
 		c.setAside(a, record.BrokerFull, noRoom)
 		c.queues.again(last, a.Check)
 		return

@@ -3,13 +3,13 @@ package scheduler
 import (
 	"cmp"
 	"context"
-	"errors"
 	"io"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/engine/incident"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/hazard"
 	"github.com/mqttcheck/mqttcheck/internal/permit"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/evidence"
@@ -42,7 +42,8 @@ type coordinator struct {
 	capacity  capacity
 	turns     turns
 	doubts    doubts
-	incidents incidents
+	isolation isolation
+	purpose   purpose
 	timetable timetable
 	interim   interim
 
@@ -50,6 +51,7 @@ type coordinator struct {
 	tick             <-chan time.Time
 	interrupt, abort <-chan struct{}
 	whyInterrupted   func() string
+	restartFor       func(check string, kill bool) error
 }
 
 // run runs all checks, or as many as it gets to.
@@ -59,7 +61,7 @@ func (c *coordinator) run(ctx context.Context, checks []Check) Outcome {
 		c.checks[ch.Name] = ch
 	}
 	c.queues = newQueues(checks, c.room(), c.Shuffle, c.Seed)
-	if c.Idle >= farAway {
+	if c.Investigator.Idle >= farAway {
 		c.queues.overLongLink(c.Shuffle)
 	}
 	if c.FailFast {
@@ -70,7 +72,7 @@ func (c *coordinator) run(ctx context.Context, checks []Check) Outcome {
 	c.results, c.workers, c.died = map[string]*result{}, map[*worker]bool{}, map[string]bool{}
 	c.watch.results = make(chan look, 1)
 	c.capacity = capacity{rejections: map[string]int{}, needs: map[string]permit.Size{}, lastRoom: c.queues.room}
-	c.incidents = newIncidents()
+	c.isolation = newIsolation()
 	c.recorded.Timeout, c.log = c.Target.Timeout, grade.NewLog(c.Target.Timeout)
 
 	period := silentAfter / 2
@@ -83,21 +85,27 @@ func (c *coordinator) run(ctx context.Context, checks []Check) Outcome {
 	c.interrupt, c.abort = ctx.Done(), c.Abort
 	c.whyInterrupted = func() string { return stopOf(ctx) }
 
+	run := halted{c: c, kinds: map[string]kind{}}
+	recovery := incident.NewRecovery(c.Investigator, run)
+	c.restartFor = func(check string, kill bool) error { return recovery.RestartFor(ctx, check, kill) }
 	for c.stop == "" {
 		c.drive()
 		if !c.LateDeaths.ruledOut {
-			c.linger(c.incidents.aftermath)
+			c.linger(c.Investigator.Aftermath())
 		}
-		if c.watch.fault == nil || c.stop != "" {
+		outage := run.outage(ctx)
+		if outage == nil {
 			break
 		}
-		c.recover(ctx)
+		recovery.Resolve(ctx, outage)
+		if c.FailFast && c.Investigator.Died() { // no baseline accepts a death
+			c.end(StopFailFast)
+		}
 	}
-	c.hunt(ctx)
-	c.closeAll()
+	recovery.Hunt(ctx)
 	c.account()
 
-	return Outcome{Record: c.recorded, Incidents: c.incidents.report(), Stopped: c.stop, Avoid: c.Hazards.Avoid(), Crowded: c.capacity.crowded}
+	return Outcome{Record: c.recorded, Stopped: c.stop, Crowded: c.capacity.crowded}
 }
 
 // drive runs what is queued until all of it has its verdict, the broker fails a control
@@ -295,8 +303,8 @@ func (c *coordinator) give(w *worker, k kind, checks []Check, permits permit.Sha
 	w.send(order{Batch: &batch{
 		Target: target, Names: names(checks), Version: checks[0].Version, Sections: sectionsOf(checks),
 		Permits: permits, Rest: c.Target.Permits != nil && c.rests(checks),
-		Seed: c.Seed, Shuffle: c.Shuffle, Restart: c.Restart != nil,
-		Avoid: c.Hazards.Avoid(), Frail: len(c.incidents.list) > 0, KeepEvidence: evidence.Of(&c.Target) != nil,
+		Seed: c.Seed, Shuffle: c.Shuffle, Restart: c.Investigator.CanRestart(),
+		Avoid: c.Investigator.Hazards.Avoid(), Frail: c.Investigator.Frail(), KeepEvidence: evidence.Of(&c.Target) != nil,
 	}})
 }
 
@@ -318,8 +326,8 @@ func (c *coordinator) handle(ev event) {
 		if ev.line.Gave == w.shard {
 			c.takeBack(w, w.current)
 		}
-	case ev.line.Ask != "":
-		w.send(order{Answer: c.answer(ev.line)})
+	case ev.line.Restart:
+		w.send(order{Answer: c.restart(w, ev.line.Kill)})
 		w.heard = time.Now() // a restart may have taken minutes
 	case ev.line.Fault != "":
 		w.cause = ev.line.Fault
@@ -333,23 +341,20 @@ func (c *coordinator) handle(ev event) {
 	}
 }
 
-// answer does what a child asks for.
-func (c *coordinator) answer(l line) *answer {
-	var err error
-	switch l.Ask {
-	case askRestart:
-		err = errors.New("there is no way to restart the broker")
-		if c.Restart != nil && c.proceeds() {
-			err = c.restart(l.Kill, true) // the check runs alone
-		}
-	case askAlive:
-		if fault := c.Control(context.Background(), c.patience()); fault != nil {
-			err = errors.New(fault.Seen)
-		}
-	default:
-		err = errors.New("unknown request " + l.Ask)
+// restart restarts the broker for a check, which runs alone. The restart must not hide an outage.
+func (c *coordinator) restart(w *worker, kill bool) *answer {
+	c.claim()
+	if c.watch.looking {
+		c.looked(<-c.watch.results)
 	}
-	if err != nil {
+	if c.proceeds() {
+		c.watch.fault = c.Investigator.Broker.Death()
+	}
+	if !c.proceeds() {
+		c.interruptAll()
+		return &answer{Error: "the checks are being stopped"}
+	}
+	if err := c.restartFor(c.checks[w.current].ID, kill); err != nil {
 		return &answer{Error: err.Error()}
 	}
 	return &answer{}
@@ -373,8 +378,11 @@ func (c *coordinator) reported(w *worker, name string, r record.Attempt, exchang
 	c.queues.took(w.kind, r.Duration)
 	a := attemptOf(c.checks[name], r)
 	a.kind, a.unseen, a.began, a.exchanges = w.kind, w.unseen, began, exchanges
+	a.dealt = w.began
 	a.shared = c.shared.After(a.began)
 	switch cut := r.Interrupted; {
+	case c.stop != "" && c.watch.fault != nil: // the outage is the true obstacle
+		c.watch.held = append(c.watch.held, a)
 	case c.stoppedOnRequest() && cut:
 		c.setAside(a, record.RunEnded, c.stop)
 	case c.stop != "" && cut:
@@ -401,6 +409,8 @@ func (c *coordinator) release(w *worker, how string) {
 		a := unreported(c.checks[name])
 		a.kind, a.began = w.kind, w.began
 		switch {
+		case c.stop != "" && name == w.current:
+			c.setAside(a, record.RunEnded, c.stop)
 		case c.stop != "": // accounted for at the end
 		case w.cause != "" && name == w.current:
 			c.giveUp(a, record.ChildFailed, w.cause)
@@ -411,7 +421,11 @@ func (c *coordinator) release(w *worker, how string) {
 		case c.died[name]:
 			c.giveUp(a, record.ChildFailed, how)
 		default:
-			if c.died[name] = true; a.kind.ordinary() {
+			if name == w.current {
+				c.setAside(a, record.ChildFailed, how)
+			}
+			c.died[name] = true
+			if a.kind.ordinary() {
 				a.kind = lone
 			}
 			c.requeue(a)

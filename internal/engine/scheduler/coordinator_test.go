@@ -14,9 +14,10 @@ import (
 
 	"go.uber.org/goleak"
 
-	"github.com/mqttcheck/mqttcheck/internal/engine/control"
+	"github.com/mqttcheck/mqttcheck/internal/engine/supervisor"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/grade"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 )
 
 // recorder is a Progress that counts the checks with a verdict.
@@ -39,8 +40,8 @@ func conduct(ctx context.Context, t *testing.T, c *coordinator, procs int, check
 	ctx, cancel := context.WithDeadlineCause(ctx, c.Deadline, ErrTimeUp)
 	defer cancel()
 	c.Target.Timeout = actTimeout
-	if c.Control == nil {
-		c.Control = func(context.Context, time.Duration) *control.Fault { return nil }
+	if c.Investigator == nil {
+		c.Investigator = investigating(func() *supervisor.Fault { return nil })
 	}
 	specs := grade.Run(c.run(ctx, checks).Record, grade.Options{}).Attempts
 	if progress.done != len(specs) {
@@ -94,6 +95,9 @@ func TestDeathOfAChildCostsOnlyTheCulprit_Integration(t *testing.T) {
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
+	}
+	if got := obstacles(c, "#1"); !slices.Contains(got, record.ChildFailed) {
+		t.Errorf("the void attempts of the check that dies have %q", got)
 	}
 	if reason := c.results[checks[1].Name].facts.Why; !strings.Contains(reason, "exit status 7") || !strings.Contains(reason, "last words") {
 		t.Errorf("the reason does not say how the process ended: %q", reason)
@@ -228,6 +232,7 @@ func TestABatchThatTakesLongIsTakenBack(t *testing.T) {
 
 func TestAnOverdueBatchIsAskedBack(t *testing.T) {
 	c := &coordinator{queues: newQueues(actors("passes"), 1, false, 1)}
+	c.Investigator = investigating(nil)
 	w := &worker{began: time.Now()}
 	if c.tooLong(w, w.began.Add(batchAim)) || !c.tooLong(w, w.began.Add(4*batchAim)) {
 		t.Errorf("a batch is to be taken back after three times %s, and not before", batchAim)

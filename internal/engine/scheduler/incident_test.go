@@ -6,31 +6,47 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"github.com/mqttcheck/mqttcheck/internal/engine/control"
-	"github.com/mqttcheck/mqttcheck/internal/verdict/grade"
+	"github.com/mqttcheck/mqttcheck/internal/engine/incident"
+	"github.com/mqttcheck/mqttcheck/internal/engine/supervisor"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/reports"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
 
 // frail returns the options of a broker that fails its control round trips from some
 // time after an actor has made the file, until that is removed.
-func frail(t *testing.T, state control.State, delay time.Duration, restarts bool) (o Options, file string) {
+func frail(t *testing.T, state supervisor.State, delay time.Duration, restarts bool) (o Options, file string) {
 	file = filepath.Join(t.TempDir(), "harm")
-	o.Control = func(context.Context, time.Duration) *control.Fault {
+	o.Investigator = investigating(func() *supervisor.Fault {
 		if info, err := os.Stat(file); err == nil && time.Since(info.ModTime()) >= delay {
-			return &control.Fault{State: state, Seen: "seen"}
+			return &supervisor.Fault{State: state, Seen: "seen"}
 		}
 		return nil
-	}
+	})
 	if restarts {
-		o.Restart = func(bool) error { return os.Remove(file) }
+		o.Investigator.Broker.Hook = func(bool) error { return os.RemoveAll(file) }
 	}
 	return o, file
+}
+
+// investigating returns the investigator of a broker that consists of its control round trip.
+func investigating(roundTrip func() *supervisor.Fault) *incident.Investigator {
+	broker := &supervisor.Broker{Control: func(context.Context, time.Duration) *supervisor.Fault { return roundTrip() }}
+	return &incident.Investigator{Broker: broker, Target: probe.Target{Timeout: actTimeout}, Say: func(string, ...any) {}}
+}
+
+// obstacles returns those of the void attempts of a check.
+func obstacles(c *coordinator, id string) (list []record.Obstacle) {
+	for _, a := range c.recorded.Attempts {
+		if a.ID == id && a.Void {
+			list = append(list, a.Obstacle)
+		}
+	}
+	return list
 }
 
 // strictly has the checks run last and strictly one after the other.
@@ -53,7 +69,7 @@ func wantVerdicts(t *testing.T, got []string, want ...string) {
 
 func wantIncident(t *testing.T, c *coordinator, kind reports.IncidentKind, restarted bool, checks ...string) {
 	t.Helper()
-	got := c.incidents.report()
+	got := c.Investigator.Incidents()
 	if len(got) != 1 || got[0].Kind != kind || got[0].Restarted != restarted || !slices.Equal(got[0].Checks, checks) {
 		t.Errorf("the incidents are %+v, want one: %s, restarted %v, by %q", got, kind, restarted, checks)
 	}
@@ -61,14 +77,14 @@ func wantIncident(t *testing.T, c *coordinator, kind reports.IncidentKind, resta
 
 func TestNoVerdictOutlivesTheBroker(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		o, file := frail(t, control.Dead, 0, false)
+		o, file := frail(t, supervisor.Dead, 0, false)
 		c := &coordinator{Options: o}
 
 		got := conduct(t.Context(), t, c, 0, strictly(actors("passes", "lacks:a", "harms:"+file, "passes")))
 
 		wantVerdicts(t, got, "pass", "fail", "inconclusive", "inconclusive")
 		wantIncident(t, c, reports.Died, false, "#2", "#1", "#0")
-		if c.stop != StopGone {
+		if c.stop != incident.StopGone {
 			t.Errorf("stopped for %q", c.stop)
 		}
 	})
@@ -76,15 +92,15 @@ func TestNoVerdictOutlivesTheBroker(t *testing.T) {
 
 func TestPoisoningIsNoDeath(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		o, file := frail(t, control.NotRouting, 0, false)
+		o, file := frail(t, supervisor.NotRouting, 0, false)
 		c := &coordinator{Options: o}
 
 		got := conduct(t.Context(), t, c, 0, strictly(actors("passes", "harms:"+file, "passes")))
 
 		wantVerdicts(t, got, "pass", "inconclusive", "inconclusive")
 		wantIncident(t, c, reports.StoppedRouting, false, "#1")
-		if c.stop != StopNotRouting || !c.incidents.report()[0].EndedRun {
-			t.Errorf("stopped for %q, with %+v", c.stop, c.incidents.report())
+		if c.stop != incident.StopNotRouting || !c.Investigator.Incidents()[0].EndedRun {
+			t.Errorf("stopped for %q, with %+v", c.stop, c.Investigator.Incidents())
 		}
 	})
 }
@@ -93,13 +109,16 @@ func TestAfterARestartTheRunGoesOnAndNamesTheCulprit(t *testing.T) {
 	for name, label := range map[string]func([]Check) []Check{"last": strictly, "ordinary": slices.Clone[[]Check]} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				o, file := frail(t, control.Dead, 0, true)
+				o, file := frail(t, supervisor.Dead, 0, true)
 				c := &coordinator{Options: o}
 
 				got := conduct(t.Context(), t, c, 0, label(actors("passes", "harms:"+file, "fails", "passes")))
 
 				wantVerdicts(t, got, "pass", "inconclusive", "fail", "pass")
 				wantIncident(t, c, reports.Died, true, "#1")
+				if got := obstacles(c, "#1"); !slices.Contains(got, record.BrokerDied) {
+					t.Errorf("the void attempts of the culprit have %q", got)
+				}
 				if c.stop != "" {
 					t.Errorf("stopped for %q", c.stop)
 				}
@@ -110,7 +129,7 @@ func TestAfterARestartTheRunGoesOnAndNamesTheCulprit(t *testing.T) {
 
 func TestTheCulpritOfALateDeathIsFound(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		o, file := frail(t, control.Dead, 250*time.Millisecond, true)
+		o, file := frail(t, supervisor.Dead, 250*time.Millisecond, true)
 		c := &coordinator{Options: o}
 
 		got := conduct(t.Context(), t, c, 0, strictly(actors("harms:"+file, "dawdles")))
@@ -122,13 +141,13 @@ func TestTheCulpritOfALateDeathIsFound(t *testing.T) {
 
 func TestADeathAfterTheLastCheckIsWaitedForWhereOneIsLikely(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		o, file := frail(t, control.Dead, 500*time.Millisecond, false)
+		o, file := frail(t, supervisor.Dead, 500*time.Millisecond, false)
 		c := &coordinator{Options: o}
 
 		conduct(t.Context(), t, c, 0, actors("dooms:"+file))
 
 		wantIncident(t, c, reports.Died, false, "#0")
-		if c.stop != StopGone {
+		if c.stop != incident.StopGone {
 			t.Errorf("stopped for %q", c.stop)
 		}
 	})
@@ -136,7 +155,7 @@ func TestADeathAfterTheLastCheckIsWaitedForWhereOneIsLikely(t *testing.T) {
 
 func TestAStallThatEndsWithItsCheckIsNoDeath(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		o, file := frail(t, control.Stalled, 0, false)
+		o, file := frail(t, supervisor.Stalled, 0, false)
 		c := &coordinator{Options: o}
 
 		got := conduct(t.Context(), t, c, 0, actors("passes", "holds:"+file, "fails"))
@@ -149,52 +168,35 @@ func TestAStallThatEndsWithItsCheckIsNoDeath(t *testing.T) {
 	})
 }
 
-func TestAFaultThatDoesNotRecurIsNoIncident(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		for _, state := range []control.State{control.Dead, control.Stalled, control.NotRouting, control.Refusing} {
-			var asked atomic.Int32
+func TestAFaultThatDoesNotRecurIsRecordedAndExcused(t *testing.T) {
+	for state, want := range map[supervisor.State]record.Obstacle{
+		supervisor.Dead:        record.BrokerRestarted,
+		supervisor.Interrupted: record.BrokerRestarted,
+		supervisor.Stalled:     record.BrokerSlow,
+		supervisor.NotRouting:  record.BrokerSlow,
+		supervisor.Refusing:    record.BrokerFull,
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			file := filepath.Join(t.TempDir(), "harm")
+			struck := false
 			c := &coordinator{}
-			c.Control = func(context.Context, time.Duration) *control.Fault {
-				if asked.Add(1) == 2 {
-					return &control.Fault{State: state}
+			c.Investigator = investigating(func() *supervisor.Fault {
+				if _, err := os.Stat(file); err != nil || struck {
+					return nil
 				}
-				return nil
-			}
+				struck = true
+				return &supervisor.Fault{State: state}
+			})
 
-			got := conduct(t.Context(), t, c, 1, actors("fails", "dawdles", "passes"))
+			got := conduct(t.Context(), t, c, 1, strictly(actors("fails", "harms:"+file, "passes")))
 
 			wantVerdicts(t, got, "fail", "pass", "pass")
-			if len(c.incidents.list) > 0 || c.stop != "" {
-				t.Errorf("state %d: stopped for %q with %+v", state, c.stop, c.incidents.report())
+			outages := c.Investigator.Outages()
+			if c.Investigator.Frail() || c.stop != "" || len(outages) != 1 || !outages[0].Excuse.Given() {
+				t.Errorf("state %d: stopped for %q with %+v", state, c.stop, outages)
 			}
-		}
-	})
-}
-
-// idleCoordinator has not begun its checks.
-func idleCoordinator(timeout time.Duration, roundTrip func() *control.Fault) *coordinator {
-	c := &coordinator{Options: Options{Progress: &recorder{}}, results: map[string]*result{}, log: grade.NewLog(timeout)}
-	c.Target.Timeout, c.queues = timeout, newQueues(nil, 1, false, 1)
-	c.incidents = newIncidents()
-	c.Control = func(context.Context, time.Duration) *control.Fault { return roundTrip() }
-	return c
-}
-
-func TestABrokerGetsTimeToServeAgain(t *testing.T) {
-	for _, tc := range []struct {
-		state control.State
-		lasts time.Duration
-	}{{control.Refusing, 20 * time.Second}, {control.Closing, 20 * time.Second}, {control.NotRouting, time.Second}} {
-		synctest.Test(t, func(t *testing.T) {
-			until, asked := time.Now().Add(tc.lasts), 0
-			c := idleCoordinator(actTimeout, func() *control.Fault {
-				if asked++; time.Now().Before(until) {
-					return &control.Fault{State: tc.state}
-				}
-				return nil
-			})
-			if fault := c.probe(t.Context()); fault != nil || asked > 12 {
-				t.Errorf("%+v: the fault is %+v after %d round trips", tc, fault, asked)
+			if got := obstacles(c, "#1"); !slices.Equal(got, []record.Obstacle{want}) {
+				t.Errorf("state %d: the void attempts have %q, want %q", state, got, want)
 			}
 		})
 	}
@@ -202,26 +204,84 @@ func TestABrokerGetsTimeToServeAgain(t *testing.T) {
 
 func TestABanIsNoIncident(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		ban, a := &control.Fault{State: control.Refusing}, unreported(actors("passes")[0])
-		c := idleCoordinator(actTimeout, func() *control.Fault { return ban })
-		c.watch.fault, c.watch.held = ban, []attempt{a}
+		for restarts, stop := range map[bool]string{false: incident.StopRefusing, true: ""} {
+			o, file := frail(t, supervisor.Refusing, 0, restarts)
+			c := &coordinator{Options: o}
 
-		c.recover(t.Context())
+			got := conduct(t.Context(), t, c, 0, actors("harms:"+file))
 
-		if len(c.incidents.list) > 0 || c.stop != StopRefusing || c.results[a.Name].verdict != record.Inconclusive {
-			t.Errorf("stopped for %q with %+v", c.stop, c.incidents.report())
+			wantVerdicts(t, got, "inconclusive")
+			if c.Investigator.Frail() || c.stop != stop {
+				t.Errorf("stopped for %q with %+v", c.stop, c.Investigator.Incidents())
+			}
 		}
 	})
 }
 
 func TestACheckThatIsAloneForLackOfRoomIsNoSuspect(t *testing.T) {
 	a := unreported(actors("passes")[0])
-	c := idleCoordinator(actTimeout, nil)
-	c.incidents.isolation[a.Name] = solitary
-
-	for want := range 2 {
-		if c.recovered(&control.Fault{State: control.Stalled}, time.Now(), []attempt{a}); len(c.incidents.list) != want {
-			t.Errorf("after %d stalls the incidents are %+v", want+1, c.incidents.report())
-		}
+	i := newIsolation()
+	i.makeSolitary(a.Name)
+	if i.suspect(a).Isolated {
+		t.Error("its first outage counts as a recurrence")
 	}
+	i.raise(a.Name, last, incident.Suspected)
+	if !i.suspect(a).Isolated {
+		t.Error("its second outage does not count as a recurrence")
+	}
+}
+
+// Once an earlier check has left its state, the broker fails a round trip after each of the other checks.
+func TestStateFromEarlierChecksIsOneFindingAndBlamesNoCheck(t *testing.T) {
+	for name, lasting := range map[string]bool{"brief": false, "lasting": true} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				state := filepath.Join(t.TempDir(), "state")
+				traffic := filepath.Join(t.TempDir(), "traffic")
+				stalled := false
+				c := &coordinator{Options: Options{Deadline: time.Now().Add(time.Hour)}}
+				c.Investigator = investigating(func() *supervisor.Fault {
+					_, missing := os.Stat(state)
+					used := os.Remove(traffic) == nil
+					stalled = stalled && lasting || used && missing == nil
+					if stalled {
+						return &supervisor.Fault{State: supervisor.Stalled}
+					}
+					return nil
+				})
+				c.Investigator.Broker.Hook = func(bool) error {
+					stalled = false
+					return os.RemoveAll(state)
+				}
+				const pairs = 70 // more outages than a broker may have that cannot be restarted
+				checks := strictly(actors(slices.Repeat([]string{"harms:" + state, "harms:" + traffic}, pairs)...))
+
+				got := conduct(t.Context(), t, c, 0, checks)
+
+				wantVerdicts(t, got, slices.Repeat([]string{"pass"}, len(checks))...)
+				found := reports.Build(reports.RunInfo{Incidents: c.Investigator.Incidents()}, nil).Findings
+				if len(found) != 1 || found[0].Kind != string(reports.Stalled) || len(found[0].Checks) > 0 || c.stop != "" {
+					t.Errorf("stopped for %q with %+v", c.stop, found)
+				}
+			})
+		})
+	}
+}
+
+func TestAnAttemptThatAnAbortLeavesUnconfirmedIsRecorded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		abort := make(chan struct{})
+		time.AfterFunc(time.Second, func() { close(abort) })
+		c := &coordinator{Options: Options{Abort: abort}}
+		c.Investigator = investigating(func() *supervisor.Fault {
+			time.Sleep(time.Minute)
+			return nil
+		})
+
+		conduct(t.Context(), t, c, 0, actors("passes"))
+
+		if got := obstacles(c, "#0"); !slices.Equal(got, []record.Obstacle{record.RunEnded}) {
+			t.Errorf("the void attempts have %q", got)
+		}
+	})
 }

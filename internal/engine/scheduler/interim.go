@@ -6,12 +6,14 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
+	"github.com/mqttcheck/mqttcheck/reports"
 )
 
 // Interim is what a run has found so far.
 type Interim struct {
-	// Outcome has the attempts of the checks with a violation.
-	Outcome
+	// Record has the attempts of the checks with a violation.
+	Record    record.Run
+	Incidents []reports.Incident
 	// Settled has the ids of those whose failures no later attempt can withdraw or explain.
 	Settled map[string]bool
 }
@@ -50,7 +52,7 @@ func (c *coordinator) settled(r *result, quiet bool) bool {
 // reportInterim calls Options.Interim if there is news, and ends the run if that says so.
 func (c *coordinator) reportInterim(now time.Time) {
 	in := &c.interim
-	if c.Interim == nil || c.stop != "" || now.Before(in.next) {
+	if c.Interim == nil || c.stop != "" || c.purpose != regular || now.Before(in.next) {
 		return
 	}
 	news, quiet := in.found, c.quiet(now)
@@ -65,7 +67,8 @@ func (c *coordinator) reportInterim(now time.Time) {
 		return
 	}
 	found := Interim{Settled: maps.Clone(in.settled)}
-	found.Record.Timeout, found.Incidents = c.recorded.Timeout, c.incidents.report()
+	found.Record.Timeout = c.recorded.Timeout
+	found.Incidents = c.Investigator.Incidents()
 	for _, a := range c.recorded.Attempts {
 		if in.violating[a.ID] {
 			found.Record.Attempts = append(found.Record.Attempts, a)

@@ -56,13 +56,13 @@ type answer struct {
 
 // line is what a child sends; one of the fields is set.
 type line struct {
-	Start string `json:"start,omitempty"` // a spec begins
-	End   string `json:"end,omitempty"`   // a spec has ended
-	Done  bool   `json:"done,omitempty"`  // the batch has ended; what has no report was given back
-	Gave  int    `json:"gave,omitempty"`  // the answer to GiveBack: no further spec of the batch begins
-	Ask   string `json:"ask,omitempty"`   // askRestart or askAlive
-	Kill  bool   `json:"kill,omitempty"`  // with askRestart: without warning
-	Fault string `json:"fault,omitempty"` // the batch could not be run
+	Start   string `json:"start,omitempty"`   // a spec begins
+	End     string `json:"end,omitempty"`     // a spec has ended
+	Done    bool   `json:"done,omitempty"`    // the batch has ended; what has no report was given back
+	Gave    int    `json:"gave,omitempty"`    // the answer to GiveBack: no further spec of the batch begins
+	Restart bool   `json:"restart,omitempty"` // the check asks for a restart of the broker
+	Kill    bool   `json:"kill,omitempty"`    // with Restart: without warning
+	Fault   string `json:"fault,omitempty"`   // the batch could not be run
 
 	Awaiting string              `json:"awaiting,omitempty"` // what the check of a client waits for
 	Program  *int                `json:"program,omitempty"`  // the process group of the client under test; 0 when it has ended
@@ -73,12 +73,6 @@ type line struct {
 	Evidence  []evidence.Case   `json:"evidence,omitempty"`  // with End, if the batch asks for it
 	Permits   *permit.Share     `json:"permits,omitempty"`   // with Done: those of the batch
 }
-
-// What a child can ask of its parent.
-const (
-	askRestart = "restart"
-	askAlive   = "alive"
-)
 
 // suiteBound ends one RunSpecs whatever happens in it; the parent's watch over
 // single specs is much shorter.

@@ -17,13 +17,17 @@ type result struct {
 
 // accept takes in an attempt after which the broker has passed a control round trip.
 func (c *coordinator) accept(a attempt) {
-	c.incidents.ran(a)
 	if a.Name == c.turns.whose {
 		c.turns.ends = time.Time{}
 	}
 	switch first := c.results[a.Name]; {
-	case c.incidents.hunting:
+	case c.purpose == experiment:
 		c.setAside(a, record.Experiment, "the check ran again to find the cause of a crash")
+	case a.dealt.Before(c.watch.interrupted) && !c.isolation.interrupted[a.Name]:
+		// Only once: a check may itself make the broker close other connections, and then has to report that.
+		c.isolation.interrupted[a.Name] = true
+		c.setAside(a, record.BrokerRestarted, "the broker may have been restarted while this check ran")
+		c.requeue(a)
 	case a.facts.Waits.TurnedAway:
 		c.turnedAway(a)
 	case c.outgrew(a):
@@ -63,7 +67,7 @@ func (c *coordinator) enter(a attempt) {
 
 // giveUp ends the tries to run a check fairly, and records why.
 func (c *coordinator) giveUp(a attempt, obstacle record.Obstacle, why string) {
-	if c.incidents.hunting {
+	if c.purpose == experiment {
 		c.setAside(a, obstacle, why)
 		return
 	}

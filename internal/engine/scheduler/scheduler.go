@@ -10,11 +10,9 @@ import (
 	"context"
 	"time"
 
-	"github.com/mqttcheck/mqttcheck/internal/engine/control"
-	"github.com/mqttcheck/mqttcheck/internal/mqtt/hazard"
+	"github.com/mqttcheck/mqttcheck/internal/engine/incident"
 	"github.com/mqttcheck/mqttcheck/internal/permit"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
-	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
 
@@ -33,17 +31,10 @@ type Options struct {
 	// Claim, if set, is called whenever the checks need the broker to themselves for the rest of the run:
 	// before one that can hurt others, and once the broker is full or has stopped serving.
 	Claim func()
-	// Control makes a control round trip, of at most wait for one client. Idle is how
-	// long that takes on the idle broker.
-	Control func(ctx context.Context, wait time.Duration) *control.Fault
-	Idle    time.Duration
-	// ControlPermits are those of Control. The checks share Target.Permits.
+	// Investigator has the broker, and takes over when a control round trip fails.
+	Investigator *incident.Investigator
+	// ControlPermits are those of the control round trips. The checks share Target.Permits.
 	ControlPermits *permit.Pool
-	// Restart stops or kills the broker and starts it again; nil if it cannot.
-	// After a *supervisor.Setback the broker serves all the same.
-	Restart func(kill bool) error
-	// Hazards is what the profile has shown about input that crashes the broker.
-	Hazards hazard.Learner
 	// Abort, once closed, kills children that are still cleaning up.
 	Abort      <-chan struct{}
 	Progress   Progress
@@ -72,11 +63,9 @@ type Progress interface {
 
 // Outcome is what came of a run.
 type Outcome struct {
-	Record    record.Run
-	Incidents []reports.Incident
-	Stopped   string // why the run ended early; empty if it did not
-	// Avoid is the input that crashes the broker, and Crowded tells that the broker has run out of connections.
-	Avoid   hazard.Avoid
+	Record  record.Run
+	Stopped string // why the run ended early; empty if it did not
+	// Crowded tells that the broker has run out of connections.
 	Crowded bool
 }
 

@@ -8,12 +8,8 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 )
 
-// Why a run ends before its checks do.
+// Why a run ends before its checks do. Package incident has further reasons.
 const (
-	StopNoRestart   = "the broker could not be restarted" // package reports knows these words
-	StopGone        = "the broker is gone"
-	StopNotRouting  = "the broker has stopped routing messages"
-	StopRefusing    = "the broker refuses every client"
 	StopTimeUp      = "the time of --max-time was up"
 	StopFailFast    = "--fail-fast stopped it at the first failure"
 	StopInterrupted = "interrupted"
@@ -57,7 +53,7 @@ func (c *coordinator) tooLong(w *worker, now time.Time) bool {
 	if c.virtual() { // there are no others
 		return false
 	}
-	return now.Sub(w.began) > 3*batchAim+10*c.Idle || w.current != "" && c.queues.idle() && now.Sub(w.heard) > silentAfter
+	return now.Sub(w.began) > 3*batchAim+10*c.Investigator.Idle || w.current != "" && c.queues.idle() && now.Sub(w.heard) > silentAfter
 }
 
 // end makes the run end early: nothing more is dispatched, and the children
@@ -95,6 +91,9 @@ func (c *coordinator) killAll() {
 func (c *coordinator) account() {
 	if c.stop == "" && c.timetable.omitted {
 		c.stop = StopTimeUp
+	}
+	for _, a := range c.watch.void() {
+		c.setAside(a, record.RunEnded, c.stop)
 	}
 	for name, ch := range c.checks {
 		_, ran := c.results[name]

@@ -54,7 +54,7 @@ func (c *coordinator) quiet(now time.Time) bool {
 func (c *coordinator) nextTurn(now time.Time) (k kind, batch []Check, ok bool) {
 	d, t := c.queues, &c.turns
 	idle := d.busy() == 0 && len(c.watch.held) == 0
-	if !c.quiet(now) || c.lag(now) > overdue+c.Idle || !idle && (t.alone || now.Before(t.ends)) {
+	if !c.quiet(now) || c.lag(now) > overdue+c.Investigator.Idle || !idle && (t.alone || now.Before(t.ends)) {
 		return 0, nil, false
 	}
 	if d.left(second) > 0 {
@@ -69,7 +69,7 @@ func (c *coordinator) nextTurn(now time.Time) (k kind, batch []Check, ok bool) {
 	}
 	next := d.waiting[last][0]
 	alone := c.needsAlone(next)
-	if c.capacity.crowded && c.incidents.isolation[next.Name] == solitary {
+	if c.capacity.crowded && c.isolation.solitary(next.Name) {
 		d.room = 1 // idle children and control round trips have clients on the broker too
 	}
 	if alone && !idle || c.leaving() || c.precedes(next, now) {
@@ -116,12 +116,12 @@ func (c *coordinator) onlyWarns(w *worker) bool {
 // needsAlone tells whether a last check must not run beside one that waits.
 func (c *coordinator) needsAlone(ch Check) bool {
 	switch {
-	case c.incidents.isolation[ch.Name] >= solitary, ch.KillsBrokers, ch.Disruptive && ch.Family:
+	case c.isolation.solitary(ch.Name), ch.KillsBrokers, ch.Disruptive && ch.Family:
 		return true
-	case ch.Serial && c.Restart != nil: // it may restart the broker
+	case ch.Serial && c.Investigator.CanRestart(): // it may restart the broker
 		return true
 	}
 	// The second run of a failure: the check beside it may be what failed the first.
 	r := c.results[ch.Name]
-	return r != nil && (r.verdict == record.Fail || len(r.facts.Validation.Judged) > 0) && !c.incidents.hunting && c.turns.spent < aloneLimit*c.Target.Timeout
+	return r != nil && (r.verdict == record.Fail || len(r.facts.Validation.Judged) > 0) && c.purpose == regular && c.turns.spent < aloneLimit*c.Target.Timeout
 }

@@ -5,7 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/mqttcheck/mqttcheck/internal/engine/control"
+	"github.com/mqttcheck/mqttcheck/internal/engine/supervisor"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 )
 
 // watch holds every report back until the broker has passed a control round trip that
@@ -21,23 +22,20 @@ type watch struct {
 	cancel  context.CancelFunc
 	ended   bool // no more are made
 
-	full     bool           // the last one was turned away
-	strained time.Time      // when one was last slow or turned away
-	fault    *control.Fault // one has failed: the checks are being stopped
+	full        bool              // the last one was turned away
+	interrupted time.Time         // when a round trip last showed that the broker may have been restarted
+	strained    time.Time         // when one was last slow or turned away
+	fault       *supervisor.Fault // one has failed: the checks are being stopped
 }
 
 // look is how a control round trip went.
 type look struct {
-	fault *control.Fault
+	fault *supervisor.Fault
 	took  time.Duration
 }
 
 // lookPause is the time from one control round trip to the next while checks run.
 const lookPause = 100 * time.Millisecond
-
-// patience is how long a control round trip may take on a broker that is slow for a
-// moment, or under load.
-func (c *coordinator) patience() time.Duration { return 5*max(c.Target.Timeout, time.Second) + c.Idle }
 
 // look begins a control round trip when one is due.
 func (c *coordinator) look(now time.Time) {
@@ -57,16 +55,16 @@ func (c *coordinator) look(now time.Time) {
 }
 
 func (c *coordinator) beginLook(now time.Time) {
-	w, wait := &c.watch, c.patience()
+	w, wait := &c.watch, c.Investigator.Patience()
 	if c.queues.running[last] > 0 && !c.turns.loaded { // a stall ends with its check
-		wait = max(c.Target.Timeout, time.Second)*3/2 + 2*c.Idle
+		wait = max(c.Target.Timeout, time.Second)*3/2 + 2*c.Investigator.Idle
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	w.looking, w.began, w.covers, w.cancel = true, now, len(w.held), cancel
 	w.waited = c.ControlPermits.Waited()
 	go func() {
 		start, waited := time.Now(), c.ControlPermits.Waited()
-		fault := c.Control(ctx, wait)
+		fault := c.Investigator.Broker.Look(ctx, wait)
 		w.results <- look{fault, time.Since(start) - (c.ControlPermits.Waited() - waited)}
 	}()
 }
@@ -84,8 +82,17 @@ func (c *coordinator) linger(until time.Time) {
 func (c *coordinator) looked(l look) {
 	w := &c.watch
 	w.cancel()
-	w.looking, w.full = false, false
-	lag := l.took - c.Idle
+	wasFull := w.full
+	w.looking = false
+	w.full = false
+	if l.fault != nil && l.fault.State == supervisor.Interrupted {
+		c.Investigator.Interrupted(l.fault, c.unconfirmed())
+		c.claim()
+		c.forgetRefusals()
+		w.interrupted = time.Now()
+		l.fault = nil
+	}
+	lag := l.took - c.Investigator.Idle
 	bearable := c.Target.Timeout / 4
 	if c.queues.running[second] > 0 { // they wait longer
 		bearable *= 2
@@ -96,17 +103,20 @@ func (c *coordinator) looked(l look) {
 	switch {
 	case l.fault == nil:
 		c.confirmCapacity(w.began)
+		if c.capacity.lastCrowded {
+			c.Investigator.Broker.MakeRoom()
+		}
 		c.adapt(lag)
 		passed := w.held[:w.covers]
 		w.held = w.held[w.covers:]
 		for _, a := range passed {
 			a.strained = w.strained.After(a.began)
-			c.Hazards.Survived(a.exchanges...)
+			c.Investigator.Survived(c.isolation.suspect(a))
 			a.exchanges = nil
 			c.accept(a)
 		}
-	case l.fault.State == control.NotRouting && c.stop == "" && c.overheard(w.began):
-		// It is asked again.
+	case l.fault.State == supervisor.NotRouting && c.stop == "" && c.overheard(w.began):
+		c.Investigator.Excuse(l.fault, c.unconfirmed(), record.MessageDiverted)
 	case l.fault.Full() && c.stop == "" && c.shared.After(w.began):
 		w.full = true
 		c.throttle(w.began)
@@ -116,6 +126,23 @@ func (c *coordinator) looked(l look) {
 		w.fault = l.fault
 		c.interruptAll()
 	}
+	if w.full && !wasFull {
+		c.Investigator.Excuse(l.fault, c.unconfirmed(), record.ConnectionLimit)
+	}
+}
+
+// unconfirmed returns the ids of the checks that are running, or wait for a control round trip.
+func (c *coordinator) unconfirmed() (ids []string) {
+	for _, a := range c.watch.held {
+		ids = append(ids, a.ID)
+	}
+	for w := range c.workers {
+		if w.current != "" {
+			ids = append(ids, c.checks[w.current].ID)
+		}
+	}
+	slices.Sort(ids)
+	return ids
 }
 
 // overheard tells whether a check that may subscribe to every topic has run since a time.
@@ -136,21 +163,16 @@ func (c *coordinator) lag(now time.Time) time.Duration {
 	if !c.watch.looking {
 		return 0
 	}
-	return now.Sub(c.watch.began) - c.Idle - (c.ControlPermits.Waited() - c.watch.waited)
+	return now.Sub(c.watch.began) - c.Investigator.Idle - (c.ControlPermits.Waited() - c.watch.waited)
 }
 
-// forget drops the round trip that is under way.
-func (w *watch) forget() {
+// abandon ends the round trips.
+func (w *watch) abandon() {
 	if w.looking {
 		w.cancel()
 		<-w.results
 		w.looking = false
 	}
-}
-
-// abandon ends the round trips; what is held is lost.
-func (w *watch) abandon() {
-	w.forget()
 	w.ended = true
 }
 

@@ -32,7 +32,7 @@ type played struct {
 
 func (t *test) options() replay.Options {
 	return replay.Options{
-		Prefix: true, PlainTopics: true, Settle: t.Target.Timeout, Restart: t.Restart, Enhanced: t.Enhanced, Secrets: t.secrets,
+		Prefix: true, PlainTopics: true, Settle: t.Target.Timeout, Restart: t.Broker.RestartIfAlive, Enhanced: t.Enhanced, Secrets: t.secrets,
 	}
 }
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
-	"github.com/mqttcheck/mqttcheck/internal/engine/control"
+	"github.com/mqttcheck/mqttcheck/internal/engine/supervisor"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/fields"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/grade"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
@@ -242,14 +242,14 @@ func (v violation) secondPlay() string {
 	return ""
 }
 
-var incidentTitles = map[control.State]string{
-	control.Dead:       "The broker dies",
-	control.Stalled:    "The broker stops answering",
-	control.NotRouting: "The broker stops delivering messages",
+var incidentTitles = map[supervisor.State]string{
+	supervisor.Dead:       "The broker dies",
+	supervisor.Stalled:    "The broker stops answering",
+	supervisor.NotRouting: "The broker stops delivering messages",
 }
 
 // reportIncident sets the result of a play after which the broker has failed the control round trip.
-func (t *test) reportIncident(p *played, fault *control.Fault) {
+func (t *test) reportIncident(p *played, fault *supervisor.Fault) {
 	if fault.Full() {
 		t.result.Verdict, t.result.Reason = reports.Inconclusive, "after the script the broker rejects a new client: "+t.hide(fault.Seen)
 		return

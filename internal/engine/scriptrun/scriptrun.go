@@ -14,6 +14,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/fuzz/play"
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
 	"github.com/mqttcheck/mqttcheck/internal/engine/control"
+	"github.com/mqttcheck/mqttcheck/internal/engine/supervisor"
 	"github.com/mqttcheck/mqttcheck/internal/permit"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/reports"
@@ -48,8 +49,8 @@ type Options struct {
 	Target probe.Target
 	// Enhanced has the data for Authentication Methods, or is nil.
 	Enhanced play.Authenticator
-	// Restart restarts the broker. A script with that step needs it.
-	Restart func(context.Context) error
+	// Broker watches the broker, and restarts it for a script with that step. Test sets its Control.
+	Broker *supervisor.Broker
 	// Times is how often a script is played while it passes or only warns; 0 means once.
 	Times int
 	// Strict counts warnings as failures.
@@ -80,7 +81,6 @@ type test struct {
 	lacks    []lack
 	root     string // the topics below it are known to be allowed
 	idPrefix string // of the target, also if the script needs none
-	control  *control.Control
 	// missed has the first play of each absence that did not recur at once. All later plays wait longer.
 	missed map[miss]*played
 	result Result
@@ -103,7 +103,7 @@ func (t *test) run(ctx context.Context) error {
 	if t.result.Verdict, t.result.Reason = t.obstacle(); t.result.Verdict != "" {
 		return nil
 	}
-	if fault := t.control.RoundTrip(ctx, t.controlWait()); fault != nil {
+	if fault := t.Broker.RoundTrip(ctx, t.controlWait()); fault != nil {
 		return cmp.Or(ctx.Err(), fmt.Errorf("%w: %s", ErrNoBroker, t.hide(fault.Seen)))
 	}
 	t.result.Verdict = reports.Pass
@@ -121,7 +121,7 @@ func (t *test) run(ctx context.Context) error {
 func (t *test) calibrate(ctx context.Context) {
 	target := t.Target
 	target.Permits = permit.BudgetOf(ctx).Health
-	t.control = control.Calibrate(ctx, target)
+	t.Broker.Control = control.Calibrate(ctx, target).RoundTrip
 }
 
 func (t *test) controlWait() time.Duration {
@@ -137,7 +137,7 @@ func (t *test) round(ctx context.Context) error {
 	for len(plays) == 0 || len(plays) < mostPlays && t.needsAnotherPlay(plays) {
 		p := t.play(ctx, len(plays) > 0 || len(t.missed) > 0)
 		plays, t.result.Leftovers = append(plays, p), append(t.result.Leftovers, p.Leftovers...)
-		fault := t.control.RoundTrip(ctx, t.controlWait())
+		fault := t.Broker.RoundTrip(ctx, t.controlWait())
 		switch {
 		case ctx.Err() != nil:
 			return ctx.Err()

@@ -2,7 +2,6 @@ package scriptrun_test
 
 import (
 	"cmp"
-	"context"
 	"encoding/json"
 	"fmt"
 	"path/filepath"
@@ -17,6 +16,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/engine/preflight"
 	"github.com/mqttcheck/mqttcheck/internal/engine/replay"
 	"github.com/mqttcheck/mqttcheck/internal/engine/scriptrun"
+	"github.com/mqttcheck/mqttcheck/internal/engine/supervisor"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/brokertest"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/virtual"
 	"github.com/mqttcheck/mqttcheck/reference"
@@ -53,7 +53,7 @@ func (s setting) test(t *testing.T, file finding.File) (result scriptrun.Result)
 			s.before(t, replay.Broker{Target: target})
 		}
 		options := scriptrun.Options{Target: profile.Apply(target), Strict: s.strict, Times: s.times}
-		options.Restart = func(context.Context) error { return broker.Close() } // the broker stays down
+		options.Broker = &supervisor.Broker{Hook: func(bool) error { return broker.Close() }} // the broker stays down
 		if result, err = scriptrun.Test(t.Context(), scriptrun.File{File: file, Name: "s.mqr"}, options); err != nil {
 			t.Fatal(err)
 		}

@@ -14,9 +14,16 @@ import (
 	"github.com/mqttcheck/mqttcheck/reference"
 )
 
+// noProcess has the methods of a process that do not matter to these tests.
+type noProcess struct{}
+
+func (noProcess) LastOutput() string { return "" }
+func (noProcess) DiscardFiles() bool { return false }
+
 // served is the reference broker, which restarts at the same addresses. Its kill is a stop.
 type served struct {
 	*reference.Broker
+	noProcess
 	options reference.Options
 	// A stop takes slowStop after the connections have ended, and is then reported as forced or not.
 	slowStop time.Duration
@@ -43,11 +50,15 @@ func (s *served) RestartWith(_ context.Context, kill bool, ended func(bool)) err
 	return err
 }
 
-func (s *served) Alive() error   { return nil }
-func (s *served) Output() string { return "cannot save: permission denied" }
+func (s *served) Done() <-chan struct{} { return nil }
+func (s *served) Alive() error          { return nil }
+func (s *served) Output() string        { return "cannot save: permission denied" }
 
 // dying is a broker whose process ends at the first restart.
-type dying struct{ dead bool }
+type dying struct {
+	noProcess
+	dead bool
+}
 
 func (d *dying) RestartWith(_ context.Context, kill bool, ended func(bool)) error {
 	d.dead = true
@@ -55,7 +66,8 @@ func (d *dying) RestartWith(_ context.Context, kill bool, ended func(bool)) erro
 	return nil
 }
 
-func (d *dying) Output() string { return "login with sesame\npanic: full" }
+func (d *dying) Done() <-chan struct{} { return nil }
+func (d *dying) Output() string        { return "login with sesame\npanic: full" }
 
 func (d *dying) Alive() error {
 	if d.dead {

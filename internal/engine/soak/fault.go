@@ -145,7 +145,7 @@ func (r *run) restart(ctx context.Context, fault Fault) error {
 	} else {
 		r.tellCells("", "the broker is told to stop")
 	}
-	err := r.Broker.RestartWith(ctx, kill, func(forced bool) {
+	err := r.supervisor.Restart(ctx, kill, func(forced bool) {
 		switch {
 		case kill:
 		case forced:
@@ -156,7 +156,7 @@ func (r *run) restart(ctx context.Context, fault Fault) error {
 			r.recordRestart(fault, "the broker has stopped, and is restarted")
 		}
 	})
-	r.outputs = append(r.outputs, r.lastWords(restartLines))
+	r.outputs = append(r.outputs, r.supervisor.LastLines(restartLines))
 	if err != nil || !r.excuses(fault) {
 		return err
 	}

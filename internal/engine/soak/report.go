@@ -11,8 +11,8 @@ import (
 	"golang.org/x/text/language"
 	"golang.org/x/text/message"
 
-	"github.com/mqttcheck/mqttcheck/internal/engine/control"
 	"github.com/mqttcheck/mqttcheck/internal/engine/soak/ledger"
+	"github.com/mqttcheck/mqttcheck/internal/engine/supervisor"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/protocol"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/causes"
 	"github.com/mqttcheck/mqttcheck/reports"
@@ -287,14 +287,12 @@ func (r *run) incidentFinding(end ending) reports.Fault {
 		Observed: fmt.Sprintf("after %s: %s", end.drained.Round(100*time.Millisecond), r.privacy().Redact(end.incident.Seen)),
 	}
 	switch end.incident.State {
-	case control.Dead:
+	case supervisor.Dead:
 		f.Keys, f.Title = []string{string(reports.Died)}, "The broker died"
-	case control.NotRouting:
+	case supervisor.NotRouting:
 		f.Keys, f.Title = []string{string(reports.StoppedRouting)}, "The broker stopped delivering messages"
 	}
-	if r.Broker != nil {
-		f.Output = r.lastWords(incidentLines)
-	}
+	f.Output = r.supervisor.LastLines(incidentLines)
 	return f
 }
 
@@ -303,13 +301,3 @@ const (
 	incidentLines = 40
 	restartLines  = 20
 )
-
-// lastWords returns the end of the broker's output, without the lines that have a credential.
-func (r *run) lastWords(most int) string {
-	lines := strings.Split(strings.TrimSpace(r.Broker.Output()), "\n")
-	secrets := r.Target.Privacy().Secrets
-	lines = slices.DeleteFunc(lines[max(0, len(lines)-most):], func(line string) bool {
-		return slices.ContainsFunc(secrets, func(s string) bool { return s != "" && strings.Contains(line, s) })
-	})
-	return r.privacy().Redact(strings.Join(lines, "\n"))
-}

@@ -15,6 +15,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/engine/control"
 	"github.com/mqttcheck/mqttcheck/internal/engine/preflight"
 	"github.com/mqttcheck/mqttcheck/internal/engine/soak/ledger"
+	"github.com/mqttcheck/mqttcheck/internal/engine/supervisor"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
@@ -45,22 +46,11 @@ type Config struct {
 	Durable bool
 
 	// Broker is nil if the broker cannot be restarted.
-	Broker Broker
+	Broker supervisor.Process
 	// Progress is called about once a second. It may be nil.
 	Progress func(Progress)
 	// Abort, once closed, ends the clean-up.
 	Abort <-chan struct{}
-}
-
-// Broker is the process of a broker.
-type Broker interface {
-	// RestartWith stops it, without warning if kill is set, and returns when it serves again.
-	// In between it calls ended, which learns whether the broker may have been killed.
-	RestartWith(ctx context.Context, kill bool, ended func(forced bool)) error
-	// Alive says how it has ended, if it has.
-	Alive() error
-	// Output is the last that it wrote.
-	Output() string
 }
 
 // Fault is something that is done to a connection or to the broker.
@@ -90,9 +80,10 @@ var (
 // run is one soak test.
 type run struct {
 	Config
-	started time.Time
-	began   time.Duration  // the load
-	nodes   []probe.Target // the first is Target
+	supervisor *supervisor.Broker
+	started    time.Time
+	began      time.Duration  // the load
+	nodes      []probe.Target // the first is Target
 	// patience is how long nothing has to happen before something counts as missing.
 	patience time.Duration
 	interval time.Duration // between two messages of a publisher, under Rate
@@ -124,10 +115,7 @@ func Run(ctx context.Context, c Config, info reports.RunInfo) (reports.Result, e
 	if err := r.plan(ctx); err != nil {
 		return reports.Result{}, err
 	}
-	var controls []*control.Control
-	for _, node := range r.nodes {
-		controls = append(controls, control.Calibrate(ctx, node))
-	}
+	r.supervisor.Control = control.Calibrate(ctx, r.Target).RoundTrip
 	r.started = time.Now()
 	life, stop := context.WithCancel(ctx)
 	var all sync.WaitGroup
@@ -137,7 +125,7 @@ func Run(ctx context.Context, c Config, info reports.RunInfo) (reports.Result, e
 	r.begin(ctx)
 	var line timeline
 	all.Go(func() { line.follow(life, r) })
-	end := r.watch(ctx, controls)
+	end := r.watch(ctx)
 	stop()
 	all.Wait()
 	r.judge(&end)
@@ -173,6 +161,7 @@ func newRun(c Config) *run {
 	c.Target.ReconnectPause = max(c.Target.ReconnectPause, c.Target.ReconnectGap)
 	c.Faults = slices.Clone(c.Faults)
 	r := &run{Config: c, nodes: []probe.Target{c.Target}, handshakes: make(chan struct{}, maxHandshakes), started: time.Now()}
+	r.supervisor = preflight.Supervisor(c.Target, c.Broker)
 	r.patience = patienceTimeouts*c.Target.Timeout + 4*(c.Target.ResumeDelay+c.Target.Settle)
 	for _, url := range c.Target.Nodes[min(1, len(c.Target.Nodes)):] {
 		node := c.Target

@@ -6,29 +6,27 @@ import (
 	"slices"
 	"time"
 
-	"github.com/mqttcheck/mqttcheck/internal/engine/control"
 	"github.com/mqttcheck/mqttcheck/internal/engine/message"
 	"github.com/mqttcheck/mqttcheck/internal/engine/soak/ledger"
-	"github.com/mqttcheck/mqttcheck/reports"
+	"github.com/mqttcheck/mqttcheck/internal/engine/supervisor"
 )
 
 // ending is how a run ended.
 type ending struct {
 	load, drained time.Duration // how long the load lasted, and when the drain ended
 	interrupted   bool
-	stuck         bool             // the load ended early, for lack of progress
-	incident      *control.Fault   // the broker died or stalled
-	hookFailed    string           // it was not restarted
-	waited        map[*client]bool // the broker served them while nothing else happened
-	undecided     int              // deliveries and acknowledgements that are missing at the others
+	stuck         bool              // the load ended early, for lack of progress
+	incident      *supervisor.Fault // the broker died or stalled
+	hookFailed    string            // it was not restarted
+	waited        map[*client]bool  // the broker served them while nothing else happened
+	undecided     int               // deliveries and acknowledgements that are missing at the others
 }
 
 // watch is the state of the loop that leads a run from its load through its drain.
 type watch struct {
 	*run
 	ending
-	controls []*control.Control
-	tick     time.Duration
+	tick time.Duration
 
 	steps int64
 	// quiet is for how long nothing has happened on a broker that serves, and sick for how long
@@ -36,7 +34,7 @@ type watch struct {
 	quiet, sick time.Duration
 	quietSince  time.Duration
 	unasked     time.Duration // since the last control round trip or progress
-	fault       *control.Fault
+	fault       *supervisor.Fault
 	nudged      bool // and nothing was delivered since
 	delivered   int64
 
@@ -47,8 +45,8 @@ type watch struct {
 }
 
 // watch returns when everything is delivered, or nothing more will be.
-func (r *run) watch(ctx context.Context, controls []*control.Control) ending {
-	w := &watch{run: r, controls: controls, tick: min(r.Target.Timeout/10, 50*time.Millisecond)}
+func (r *run) watch(ctx context.Context) ending {
+	w := &watch{run: r, tick: min(r.Target.Timeout/10, 50*time.Millisecond)}
 	w.scheduleRestart(0, 0)
 	for pause(ctx, w.tick) && w.step(ctx) {
 	}
@@ -120,41 +118,25 @@ func (w *watch) step(ctx context.Context) bool {
 
 // serves counts the time without progress, and reports false once the broker has died or stalled.
 func (w *watch) serves(ctx context.Context) bool {
-	if w.Broker != nil {
-		if err := w.Broker.Alive(); err != nil {
-			w.incident = &control.Fault{State: control.Dead, Seen: message.Of(err)}
-			return false
-		}
+	w.incident = w.supervisor.Death()
+	if w.incident != nil {
+		return false
 	}
 	spent := w.tick
 	if w.unasked += w.tick; w.unasked >= w.Target.Timeout || w.refused.Swap(false) {
 		asked, wait := w.now(), max(w.Target.Timeout, w.patience/8)
-		w.unasked, w.fault = 0, w.roundTrip(ctx, wait)
+		w.unasked = 0
+		w.fault = w.supervisor.RoundTrip(ctx, wait)
 		spent += min(w.now()-asked, wait)
 	}
-	if w.fault == nil {
+	if w.fault == nil || w.fault.Full() {
 		w.quiet += spent
 		return true
 	}
-	if w.sick += spent; ctx.Err() == nil && (w.fault.State == control.Dead || w.sick >= w.patience) {
+	if w.sick += spent; ctx.Err() == nil && (w.fault.State == supervisor.Dead || w.sick >= w.patience) {
 		w.incident = w.fault
 	}
 	return w.incident == nil
-}
-
-// roundTrip returns the fault of the first node that does not serve. One that is full does.
-func (w *watch) roundTrip(ctx context.Context, wait time.Duration) *control.Fault {
-	for i, c := range w.controls {
-		fault := c.RoundTrip(ctx, wait)
-		if fault == nil || fault.Full() {
-			continue
-		}
-		if i > 0 {
-			fault.Seen = reports.MaskURL(w.nodes[i].URL) + ": " + fault.Seen
-		}
-		return fault
-	}
-	return nil
 }
 
 // hasWaited reports whether the broker has served a client since the last progress.

@@ -1,18 +1,61 @@
 package supervisor
 
 import (
+	"context"
 	"errors"
+	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
 
+// ended is a process that has ended with some output.
+type ended struct {
+	Process
+	output string
+}
+
+func (ended) Alive() error         { return errors.New("proc: it has ended") }
+func (e ended) LastOutput() string { return e.output }
+
 func TestTheOutputOfABrokerHoldsNoCredential(t *testing.T) {
 	target := probe.Target{URL: "ws://localhost/mqtt?v=5&token=abc%2Bdefgh", Username: "annabel", Password: []byte("opensesame")}
 	for _, line := range []string{"New client connected (u'annabel')", "panic: password opensesame", "token abc+defgh"} {
-		got := deathOf(target, errors.New("sh has ended: exit 1"), "version 5\n"+line+"\nout of memory\n")
-		if got.Output != "version 5\n***\nout of memory" || got.Seen != "its process ended with exit 1" {
-			t.Errorf("got %+v", got)
+		b := Broker{Secrets: target.Privacy().Secrets, Redact: strings.Clone}
+		b.Process = ended{output: "version 5\n" + line + "\nout of memory\n"}
+		got := b.Death()
+		if got.Exit.Output != "version 5\n***\nout of memory" || got.Seen != "it has ended" {
+			t.Errorf("got %+v with %+v", got, got.Exit)
 		}
+	}
+}
+
+func TestTheStepOfAScriptDoesNotRestartADeadBroker(t *testing.T) {
+	b := Broker{Process: ended{}, Redact: strings.Clone}
+	err := b.RestartIfAlive(t.Context())
+	if err == nil || b.Generation() != 0 {
+		t.Errorf("error %v in generation %d", err, b.Generation())
+	}
+}
+
+func TestABrokerGetsTimeToServeAgain(t *testing.T) {
+	for state, lasts := range map[State]time.Duration{Refusing: 20 * time.Second, Closing: 20 * time.Second, NotRouting: time.Second, Dead: time.Second} {
+		synctest.Test(t, func(t *testing.T) {
+			until := time.Now().Add(lasts)
+			asked := 0
+			b := Broker{Control: func(context.Context, time.Duration) *Fault {
+				asked++
+				if time.Now().Before(until) {
+					return &Fault{State: state}
+				}
+				return nil
+			}}
+			lasting, meanwhile := b.Settle(t.Context(), time.Minute, 2*time.Second)
+			if lasting != nil || asked > 12 || (meanwhile != nil) != (state == Dead) {
+				t.Errorf("state %d: %+v lasts after %d round trips, with %+v meanwhile", state, lasting, asked, meanwhile)
+			}
+		})
 	}
 }
