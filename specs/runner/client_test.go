@@ -149,7 +149,7 @@ func TestACrashAtTheStartIsNotTakenForAMissingVersion_Integration(t *testing.T) 
 		if err := embedded.UseClient(&c, nil, nil); err != nil {
 			t.Fatal(err)
 		}
-		c.Start = "if test {version} = 5; then " + ending + "; fi; " + c.Start
+		c.Start = "if test {version} = 5; then\n" + ending + "\nfi; " + c.Start
 		result, err := runner.RunClient(t.Context(), c)
 		counts := result.Summary.ByVerdict
 		if err != nil || result.ExitCode() != want || (counts.Unsupported > 0) != (want == 0) || counts.Pass == 0 {
