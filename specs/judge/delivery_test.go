@@ -94,6 +94,13 @@ var deliveries = []violation{
 		s.connect("c2", persistent).send(msg("m", 2)).cut().resume("c2").send(dup(msg("m", 2))).triggers().get(ack(wire.PUBREC, 1))
 		sub.deliver(msg("m", 2)).deliver(msg("m", 2))
 	}},
+	{"qos2-again MQTT-4.3.3-1 MQTT-4.3.3-6 general", func(s *stage) {
+		sub, pub := inFlight(s, 2)
+		sub.send(ack(wire.PUBREC, 1)).get(ack(wire.PUBREL, 1)).send(ack(wire.PUBCOMP, 1))
+		pub.publish(retained(msg("r", 2)))
+		sub.get(msg("r", 2)).send(ack(wire.PUBREC, 1)).get(ack(wire.PUBREL, 1)).triggers().send(ack(wire.PUBCOMP, 1))
+		sub.cut().resume("c1").get(dup(msg("r", 2))).violates()
+	}},
 	{"qos2-again MQTT-4.3.3-1 MQTT-4.3.3-6", func(s *stage) {
 		sub, _ := inFlight(s, 2)
 		sub.send(ack(wire.PUBREC, 1)).get(ack(wire.PUBREL, 1)).triggers().cut().resume("c1").get(dup(msg("m", 2))).violates()
@@ -222,6 +229,14 @@ var deliveries = []violation{
 	{"retransmitted-with-new-identifier MQTT-4.4.0-1 MQTT-4.4.0-1", func(s *stage) {
 		sub, _ := inFlight(s, 1)
 		sub.cut().resume("c1").deliver(dup(msg("m", 1)))
+	}},
+	{"retransmitted-with-new-identifier MQTT-4.4.0-1 MQTT-4.4.0-1", func(s *stage) { // which frees the old identifier
+		sub, pub := inFlight(s, 1)
+		renumbered := dup(msg("m", 1))
+		renumbered.ID = 2
+		again := sub.cut().resume("c1").get(renumbered).violates().send(ack(wire.PUBACK, 2))
+		pub.publish(msg("n", 1))
+		again.get(msg("n", 1))
 	}},
 	{"retransmitted-without-dup MQTT-3.3.1-1 MQTT-3.3.1-1", func(s *stage) {
 		sub, _ := inFlight(s, 1)

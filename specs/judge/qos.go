@@ -48,6 +48,7 @@ func (j *judge) count(a *arrival) *finding {
 		}
 		f := a.finding(qos2Again, "after PUBREL the PUBLISH is not retransmitted", say("%s is retransmitted with Packet Identifier %d", named(a.Content), a.Packet.ID))
 		f.triggers = []place{a.Flight.First.At, a.Flight.Released}
+		f.general = a.m.Packet.Retain && a.Flight.Over < a.At // it may be a new copy from the retained store
 		return f
 	}
 	if c.n++; a.m.Packet.Retain && j.lookedUp(a) {

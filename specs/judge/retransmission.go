@@ -57,6 +57,10 @@ func (j *judge) resumed(c *conn, inherited []*flight) {
 		// Package wire judges identifiers that are in flight on the same connection.
 		if old := d.Displaces; old != nil && old.Seen != c && old.First.At < c.Asked && j.kept(old.First, c) {
 			again := came[old.First.Content]
+			renumbered := again != nil && again.Packet.Dup && again.Flight != nil && again.Flight != old
+			if renumbered && again.Flight.Over < d.At { // the message is acknowledged, and its new identifier is the fault
+				continue
+			}
 			j.report(finding{
 				rule: identifierStillUsed, on: c, triggers: []place{old.First.At}, at: d.At,
 				general:  again == nil || again.Packet.ID != d.Packet.ID || !plainFlight(old.First), // else the old message may have been lost
