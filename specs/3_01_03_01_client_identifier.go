@@ -159,8 +159,14 @@ func assignedIDs(b *probe.Broker, v version) {
 		Expect(id).NotTo(BeEmpty(), "CONNACK contains the Assigned Client Identifier")
 		control := b.Connect("control")
 
-		b.Connect("newer", probe.ID(id))
 		b.Connect("newer control", probe.ID(control.ID()))
+		newer := b.Open("newer")
+		newer.Send(b.ConnectPacket(probe.ID(id)))
+		ack := newer.Connack()
+		Expect(ack).NotTo(HaveField("Code", byte(0x85)), "the server accepts the Client Identifier that it has assigned")
+		if ack.Code != 0 {
+			probe.Inconclusive("newer: the set-up needs an accepted CONNECT, but CONNACK has code 0x%02x", ack.Code)
+		}
 
 		if ended, _ := probe.BeEnded(scenario.TakeoverWait(b)).Match(control); !ended {
 			probe.Blocked("v5/MQTT-3.1.4-3", "a takeover does not close a connection whose client chose its Client Identifier either")

@@ -216,6 +216,12 @@ var connectPayloadDefects = []Defect{
 		apply:  malformedIf("the password is no string", func(p *packet.Connect) bool { return !utf8.Valid(p.Password) }),
 	},
 	{
+		Name: "assigned-id-refused", Shows: Run,
+		About:  "A client is refused if it connects with a Client Identifier that the server has assigned.",
+		Breaks: []string{"v5/MQTT-3.1.3-7"},
+		apply:  func(f *faults) { f.RejectsClientID = func(id string) bool { return strings.HasPrefix(id, "auto-") } },
+	},
+	{
 		Name: "assigned-id-not-used", Shows: Run,
 		About:  "The Assigned Client Identifier in CONNACK differs from the one that the server uses.",
 		Breaks: []string{"v5/MQTT-3.1.3-7"},
