@@ -59,6 +59,7 @@ func Build(info RunInfo, specs []types.SpecReport) Result {
 	})
 	r.Findings = r.reduceIncidents(incidentFindings(info, graded.Attempts), run.Reductions)
 	r.Statements, r.Observations = statements(graded), observations(graded.Attempts)
+	r.Excused = excused(graded.Excused)
 	r.reduceChecks(run.Reductions)
 	r.Leftovers, r.LeftoversOmitted = leftovers(run.Leftovers)
 	for _, a := range graded.Attempts {

@@ -35,6 +35,7 @@ type reportPage struct {
 	Features                []comparedFact   // with a cell for each version
 	Announced               []pair
 	Behaviours              []behaviour
+	NotCounted              []string
 	Left                    *leftoverNote
 	Facts                   []pair // of a campaign
 }
@@ -85,7 +86,8 @@ func newReportPage(r Result) *reportPage {
 		Result: r, Head: r.headline(), Name: r.programName(), Versions: r.versions(" and "),
 		Command: shellJoin(MaskCommand(r.Run.Command)),
 		Levels:  levels(r.Summary), Features: r.featuresByVersion(), Behaviours: r.behaviours(), Left: r.leftoverNote(),
-		Facts: r.campaignFacts(), Subject: r.subject(), EndHeading: lastOutputHeading, EndOutput: r.lastOutput(),
+		NotCounted: r.excusedLines(),
+		Facts:      r.campaignFacts(), Subject: r.subject(), EndHeading: lastOutputHeading, EndOutput: r.lastOutput(),
 	}
 	lookUp, again := statementsByID(r), r.rerun()
 	findingsOf, taken := map[string][]*findingCard{}, map[string]int{}

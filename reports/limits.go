@@ -54,6 +54,7 @@ var resultShape = func() shape {
 		"observations": {quota: &quota{"observations", maxObservations}},
 		"verdicts":     {quota: &quota{"statements", maxStatements}},
 		"choices":      {quota: &quota{"observations", maxObservations}},
+		"excused":      {other.quota, map[string]shape{"checks": other}},
 		"leftovers":    other,
 		"run":          {fields: map[string]shape{"command": other, "rerun": other, "versions": other, "selectors": other}},
 		"target":       {fields: map[string]shape{"also": other, "nodes": other}},

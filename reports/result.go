@@ -20,6 +20,7 @@ type Result struct {
 	Findings      []Finding     `json:"findings,omitempty"`                              // what the broker did wrong, one for each cause, the most serious first
 	Statements    []Statement   `json:"statements"`                                      // every statement of the versions that were asked for
 	Observations  []Observation `json:"observations"`                                    // implementation-defined behaviour
+	Excused       []Excused     `json:"excused,omitempty"`                               // what the run saw and did not count, with the reasons
 	Baseline      *Baseline     `json:"baseline,omitempty"`                              // present if the run had --baseline
 	Campaign      *Campaign     `json:"campaign,omitempty"`                              // present if it is the result of fuzz, soak or replay
 

@@ -36,6 +36,7 @@ func (t *textReport) everything() {
 	}
 	t.list("Implementation-defined behaviour", t.r.observationItems(), maxEntries)
 	t.list("Undecided", t.r.undecided(), maxEntries)
+	t.list(excusedHeading, t.r.excusedItems(), maxEntries)
 	t.list("Skipped", t.r.reasons(Skip), maxEntries)
 	t.list(t.r.subject().unsupported(), t.r.reasons(Unsupported), maxEntries)
 	t.chapters()

@@ -3,10 +3,12 @@ package specs
 import (
 	"cmp"
 	"slices"
+	"strconv"
 
 	. "github.com/onsi/ginkgo/v2"
 
 	"github.com/mqttcheck/mqttcheck/internal/base/setup"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/checkid"
 	"github.com/mqttcheck/mqttcheck/specs/internal/family"
 	"github.com/mqttcheck/mqttcheck/specs/internal/scenario"
@@ -63,6 +65,7 @@ func families(b *probe.Broker, v version) {
 			result := f.Play(ctx, b)
 
 			probe.ReportScenarios(result.Played, result.Reports)
+			AddReportEntry("cases", caseList(result.Cases), ReportEntryVisibilityNever)
 			scenario.Restarted(result.Err)
 			switch {
 			case result.Completed > 0 && f.Kills:
@@ -83,6 +86,11 @@ func families(b *probe.Broker, v version) {
 		})
 	}
 }
+
+// caseList spares Ginkgo's reporters the formatting of thousands of scenarios.
+type caseList []record.Case
+
+func (list caseList) String() string { return strconv.Itoa(len(list)) }
 
 func observeKill(v version, s family.Survival) {
 	key := v.prefix + "/4.1-sessions-after-kill"

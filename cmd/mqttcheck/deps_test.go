@@ -56,7 +56,7 @@ var arrows = map[string][]string{
 
 	// The suite knows a broker by its address only, and not how it is reported.
 	"specs/probe": {"internal/verdict/evidence", "internal/mqtt/hazard", "internal/base/quota", "internal/mqtt/peer", "internal/verdict/profile", "internal/verdict/assess", "internal/verdict/record", "internal/base/network", "internal/base/sockerr", "internal/guard", "internal/permit", "internal/base/setup", "internal/base/words", "github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "internal/mqtt/auth", "specs/wire", "specs/normative", "specs/judge"},
-	"specs":       {"internal/base/label", "internal/base/setup", "github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "specs/wire", "specs/normative", "specs/checkid", "specs/probe", "specs/internal/scenario", "specs/internal/family"},
+	"specs":       {"internal/verdict/record", "internal/base/label", "internal/base/setup", "github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "specs/wire", "specs/normative", "specs/checkid", "specs/probe", "specs/internal/scenario", "specs/internal/family"},
 
 	// The steps that checks are written in.
 	"specs/internal/family":   {"internal/verdict/record", "internal/verdict/causes", "internal/base/quota", "internal/base/setup", "internal/mqtt/peer", "internal/base/waitlock", "internal/mqtt/grammar", "internal/guard", "specs/wire", "specs/probe", "specs/judge"},
@@ -135,6 +135,7 @@ var arrows = map[string][]string{
 	"internal/base/network":    {},
 	"internal/base/waitlock":   {},
 	"internal/testkit/memnet":  {},
+	"internal/testkit/hidden":  {"internal/verdict/record", "reports"},
 	"internal/testkit/tier":    {},
 	"internal/testkit/virtual": {"internal/testkit/memnet", "internal/base/network", "github.com/onsi/ginkgo/v2"},
 

@@ -2,6 +2,7 @@ package judge
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/transcript"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/causes"
@@ -107,7 +108,12 @@ func (j *judge) deliveries() {
 // has none. It returns nil where they are not sure.
 func (j *judge) identify(d *delivery) *arrival {
 	c := d.Conn
-	if !j.own(d.Topic.Name) || c.Connect == nil || j.refusedDelivery(d) || d.At >= c.Session.Doubt || c.Session.Conns[0].Resumed() {
+	own := j.own(d.Topic.Name)
+	if c.Connect == nil || own && j.refusedDelivery(d) || d.At >= c.Session.Doubt || c.Session.Conns[0].Resumed() {
+		return nil
+	}
+	if !own {
+		j.foreign(d)
 		return nil
 	}
 	sent := d.Content.Before(d.At)
@@ -125,6 +131,22 @@ func (j *judge) identify(d *delivery) *arrival {
 		return &arrival{d, sent[0], j.unserved(d, sent[0], subs)}
 	}
 	return nil
+}
+
+// foreign judges a message that belongs to another history of the same run.
+func (j *judge) foreign(d *delivery) {
+	c := d.Conn
+	ofRun := j.RunPrefix != "" && strings.HasPrefix(d.Topic.Name, j.RunPrefix)
+	if !ofRun || c.Server.Doubt < d.At {
+		return
+	}
+	if subs, sure := during(d, 0); sure && len(subs) == 0 {
+		j.report(finding{
+			rule: strayDelivery, on: c, triggers: []place{c.Asked}, at: d.At, general: true,
+			expected: "the client gets only messages that match its subscriptions",
+			observed: say("it gets a message of another check on %s, which matches none", quote(d.Topic.Name)),
+		})
+	}
 }
 
 // unpublished judges a delivery that no client of the history has sent. A server may

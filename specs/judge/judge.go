@@ -32,6 +32,9 @@ type Profile struct {
 	Listeners []string
 	// TopicPrefixes begin the topics that only the tester uses. Others are not judged.
 	TopicPrefixes []string
+	// RunPrefix, if set, begins the topics of the tester's other histories too. A message on such a topic is judged
+	// only by whether it matches a subscription of its receiver.
+	RunPrefix string
 	// ClientPrefix begins the Client Identifiers that had no Session before the history.
 	ClientPrefix string
 	// ValidFrames tells that the clients have sent only whole binary messages over WebSocket.

@@ -57,6 +57,22 @@ func TestEachRuleFires(t *testing.T) {
 	}
 }
 
+func TestAMessageOfAnotherHistoryNeedsAMatchingSubscription(t *testing.T) {
+	for _, k := range []struct {
+		filter, topic string
+		violations    int
+	}{{topic, "run/other", 1}, {"run/+", "run/other", 0}, {topic, "news", 0}} {
+		s := &stage{version: wire.V311, nextID: 100}
+		s.connect("c1").subscribe(k.filter, 0).deliver(on(k.topic, retained(msg("m", 0))))
+		p := s.profile()
+		p.RunPrefix = "run/"
+		found := Judge(s.history, p)
+		if len(found) != k.violations || len(found) > 0 && found[0].Broad != "v311/MQTT-3.3.2-3" {
+			t.Errorf("%+v: found %+v", k, found)
+		}
+	}
+}
+
 func checkMarks(t *testing.T, s *stage, v Violation) {
 	t.Helper()
 	triggers, last := v.Marks[:len(v.Marks)-1], v.Marks[len(v.Marks)-1]

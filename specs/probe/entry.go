@@ -69,7 +69,7 @@ func redacted(trace *wire.Trace, entry any) any {
 var identifiers = map[string]bool{
 	"identity": true,
 	"verdict":  true, "statement": true, "key": true, "section": true, "evidence": true, "sent": true, "kind": true, "choice": true,
-	"role": true, "cause": true, "blockedBy": true, "broad": true, "followsFrom": true, "rules": true, "symptom": true,
+	"role": true, "cause": true, "blockedBy": true, "broad": true, "followsFrom": true, "rules": true, "rule": true, "symptom": true,
 }
 
 func redactTree(trace *wire.Trace, node any) any {

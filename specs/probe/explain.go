@@ -108,15 +108,13 @@ func (s *spec) explain(c claim, actual any) Outcome {
 			p = e.ofValue(c, v)
 		}
 	}
-	if p.absence && !p.awaited && e.holdsBack() {
-		Inconclusive("%s, but the broker is known to deliver some messages late, and the check cannot wait for them", p.observed)
-	}
-	e.excuseFullQueue(p)
+	excuse := e.excuse(p)
 	if p.served && !c.fails { // a late close is worth a second run only where the check fails
 		p.absence = false
 	}
 	return Outcome{
 		Reason: cmp.Or(c.note, c.expected()), Expected: c.expected(), Observed: p.observed, Marks: &p.marks, Absence: p.absence,
+		excuse:   excuse,
 		Identity: e.identity(p),
 	}
 }

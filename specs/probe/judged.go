@@ -60,16 +60,17 @@ func (b *Broker) use() profile.Use {
 	return profile.Use{
 		Listeners:     slices.Concat([]string{b.URL}, b.Also, b.Nodes),
 		TopicPrefixes: []string{b.topics, "$" + b.topics},
+		RunPrefix:     b.TopicRoot() + b.RunID + "/",
 		ClientPrefix:  b.clientIDs(),
 		Patience:      b.Timeout,
 		Second:        b.Second,
 	}
 }
 
-// judgeHistory returns the judge's violations. If the check has waited for nothing in vain, only a
+// judgeHistory adds the judge's violations to a history. If the check has waited for nothing in vain, only a
 // later packet can show that one is missing. That one is then given a timeout to arrive: if it does,
 // the fault is their order.
-func (b *Broker) judgeHistory(h assess.History, clients []*Client) []judge.Violation {
+func (b *Broker) judgeHistory(h assess.History, clients []*Client) assess.History {
 	for deadline := time.Now().Add(b.Timeout); ; {
 		received := make([]int, len(clients))
 		for i, c := range clients {
@@ -82,7 +83,8 @@ func (b *Broker) judgeHistory(h assess.History, clients []*Client) []judge.Viola
 			continue
 		}
 		seen, waited := b.spec.evidence(), !time.Now().Before(deadline)
-		return slices.DeleteFunc(h.Judged, func(v judge.Violation) bool { return seen.mayStillArrive(v, waited) })
+		h.MayStillArrive = func(v judge.Violation) bool { return seen.mayStillArrive(v, waited) }
+		return h
 	}
 }
 
@@ -97,7 +99,8 @@ func (e evidence) mayStillArrive(v judge.Violation, waitedAtEnd bool) bool {
 // misses tells whether one of the outcomes is that a packet for the client is missing.
 func misses(c *Client, outcomes []record.Outcome) bool {
 	return slices.ContainsFunc(outcomes, func(o record.Outcome) bool {
-		return slices.ContainsFunc(o.Marks, func(m wire.Mark) bool { return m.Role == wire.RoleMissing && m.Client == c.name })
+		missing := func(m wire.Mark) bool { return m.Role == wire.RoleMissing && m.Client == c.name }
+		return o.Accuses() && slices.ContainsFunc(o.Marks, missing)
 	})
 }
 

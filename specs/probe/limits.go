@@ -1,6 +1,7 @@
 package probe
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -125,7 +126,9 @@ func (s *spec) deadline() time.Time {
 
 // wantsPermits tells whether the check might come out differently with more permits.
 func (s *spec) wantsPermits(outcomes []record.Outcome) bool {
-	doubtful := func(o record.Outcome) bool { return o.Verdict.IsViolation() || o.Verdict == record.Inconclusive }
+	doubtful := func(o record.Outcome) bool {
+		return o.Accuses() || cmp.Or(o.Excuse.Verdict, o.Verdict) == record.Inconclusive
+	}
 	return s.short.Load() || s.heldUp > 0 && slices.ContainsFunc(outcomes, doubtful)
 }
 

@@ -43,6 +43,7 @@ type spec struct {
 	mu         sync.Mutex
 	over       bool // End has begun: no connection is opened any more
 	outcomes   []record.Outcome
+	excusable  []record.Outcome // what the judge has found, and has an excuse for
 	clients    []*Client
 	names      map[string]int       // how many connections were given each
 	sessions   map[stored][]*Client // with the clients that asked for them
@@ -188,11 +189,16 @@ func (b *Broker) End() {
 	history := assess.History{
 		Subject: subject(), Asserted: outcomes, Malformed: standing.Malformed, Lacks: b.missingBasics(clients), SpansNodes: s.spansNodes(),
 	}
-	history.Judged = b.judgeHistory(history, clients)
-	if topic, ok := b.witness.stray(deadline); ok && s.seen[wire.PUBLISH.String()] {
-		history.Stray = topic
+	history = b.judgeHistory(history, clients)
+	stray, strayed := b.witness.stray(deadline)
+	if strayed && s.seen[wire.PUBLISH.String()] {
+		history.Stray = stray
 	}
-	outcomes, standing.Judged = assess.Check(history)
+	outcomes, judged := assess.Check(history)
+	standing.Judged = s.setExcusableAside(judged)
+	if strayed {
+		standing.Judged = append(standing.Judged, b.strayViolation(stray))
+	}
 	waits := Waits{Expired: s.expired, Seen: s.seen, NoRoom: s.noRoom, TurnedAway: s.turnedAway, SentAway: s.sentAway, Longest: s.longest, LongestFor: s.longestFor}
 	found := slices.Concat(outcomes, standing.Judged)
 	for _, v := range standing.Malformed {
@@ -212,9 +218,12 @@ func (b *Broker) End() {
 	left, waits.NoRoom = append(left, s.left...), waits.NoRoom || s.stageRefused
 
 	for _, o := range outcomes {
-		attach("verdict", o)
+		attach("verdict", verdictEntry(o))
 	}
 	attach("standing", standing)
+	if len(s.excusable) > 0 {
+		attach("excusable", s.excusable)
+	}
 	waits.Retained, waits.Aftermath = retained, b.aftermath(clients)
 	waits.ShortOfPermits = s.wantsPermits(slices.Concat(outcomes, standing.Judged))
 	attach("waits", waits)

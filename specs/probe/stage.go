@@ -135,10 +135,12 @@ func (s *Stage) Flawless() bool {
 // Overlook leaves out further violations of the same rules as some that are reported already.
 func (s *Stage) Overlook(known []Outcome) { s.known = known }
 
+func (s *Stage) overlooks(v judge.Violation) bool {
+	return slices.ContainsFunc(s.known, func(o Outcome) bool { return o.Cause == v.Cause })
+}
+
 func (s *Stage) judged(h wire.History, settle time.Duration) []judge.Violation {
-	return slices.DeleteFunc(judge.Judge(h, s.profile(settle)), func(v judge.Violation) bool {
-		return slices.ContainsFunc(s.known, func(o Outcome) bool { return o.Cause == v.Cause })
-	})
+	return slices.DeleteFunc(judge.Judge(h, s.profile(settle)), s.overlooks)
 }
 
 func (s *Stage) malformed(a *Actor) []wire.Violation {
@@ -211,6 +213,7 @@ func (s *Stage) Took(what wire.Type, wait time.Duration) { s.b.spec.took(what.St
 // Report returns the scenario with its trace, redacted. Call it before End, whose packets
 // are not part of the scenario.
 func (s *Stage) Report(outcomes []Outcome) ScenarioReport {
+	s.keepExcusable()
 	own := s.b.spec
 	r := ScenarioReport{Duration: time.Since(own.started), Waits: Waits{Longest: own.longest, LongestFor: own.longestFor}}
 	for _, o := range outcomes {

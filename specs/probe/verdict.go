@@ -41,13 +41,15 @@ type Outcome struct {
 	Broad string `json:"broad,omitempty"`
 	// BlockedBy is the statement whose violation broke the premise of the check.
 	BlockedBy string `json:"blockedBy,omitempty"`
+
+	excuse record.Excuse
 }
 
 // recorded returns the outcome as a record has it.
 func (o Outcome) recorded() record.Outcome {
 	return record.Outcome{
 		Verdict: record.Verdict(o.Verdict), Statement: o.Statement, Cause: o.Cause, Marks: o.Marked(), Absence: o.Absence,
-		General: o.General, Broad: o.Broad, BlockedBy: o.BlockedBy,
+		General: o.General, Broad: o.Broad, BlockedBy: o.BlockedBy, Excuse: o.excuse,
 		Reason: o.Reason, Expected: o.Expected, Observed: o.Observed, Identity: o.Identity,
 	}
 }
@@ -113,6 +115,8 @@ func (g grade) report(o Outcome) {
 		message = fmt.Sprintf("expected: %s\nobserved: %s", o.Expected, o.Observed)
 	}
 	switch {
+	case o.excuse.Given():
+		endExcused(o.excuse)
 	case g.goesOn:
 	case g.verdict == "fail":
 		ginkgo.Fail(redactedText(message), inSpec(0))

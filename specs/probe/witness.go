@@ -2,11 +2,14 @@ package probe
 
 import (
 	"cmp"
+	"fmt"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/base/network"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/causes"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -141,4 +144,19 @@ func (w *witness) told() string {
 		return r.Packet.(wire.Publish).Topic
 	}
 	return ""
+}
+
+// strayViolation returns the violation of a message that has reached the witness. The connection of the witness is
+// in no trace, so a note stands for the packet.
+func (b *Broker) strayViolation(topic string) record.Outcome {
+	observed := fmt.Sprintf("a client whose only subscription is to another topic received a message on %q", topic)
+	b.spec.trace.Note("witness", "%s", observed)
+	events := b.spec.trace.Events()
+	key := b.Key("MQTT-3.3.2-3")
+	return record.Outcome{
+		Verdict: record.Fail, Statement: key, General: true, Broad: key, Cause: causes.StrayDelivery,
+		Identity: record.Identity{Rule: causes.StrayDelivery, Act: record.Sends, Packet: wire.PUBLISH.String()},
+		Marks:    []wire.Mark{{Event: events[len(events)-1].ID, Role: wire.RoleViolation}},
+		Expected: "a client gets only messages that match its subscriptions", Observed: observed, Reason: observed,
+	}
 }

@@ -59,14 +59,15 @@ func (p plan) cited() (keys []string) {
 	return keys
 }
 
-// selectedTrials returns the broken features whose statement is the subject of a selected check.
-func selectedTrials(trials []record.Trial, checks []scheduler.Check) (selected []record.Trial) {
-	for _, t := range trials {
-		if slices.ContainsFunc(checks, func(c scheduler.Check) bool { return c.Keys[0] == t.Statement }) {
-			selected = append(selected, t)
+// selectedTrials returns the broken features. Those whose statement is the subject of no selected check get an excuse.
+func selectedTrials(trials []record.Trial, checks []scheduler.Check) []record.Trial {
+	trials = slices.Clone(trials)
+	for i, t := range trials {
+		if !slices.ContainsFunc(checks, func(c scheduler.Check) bool { return c.Keys[0] == t.Statement }) {
+			trials[i].Excuse = record.Unselected
 		}
 	}
-	return selected
+	return trials
 }
 
 // describe is what the reports say of the broker. The user's name for it goes

@@ -10,6 +10,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/base/network"
 	"github.com/mqttcheck/mqttcheck/internal/cli/embedded"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/brokertest"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/hidden"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/virtual"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/reference"
@@ -91,7 +92,7 @@ func (b broker) attempt(t *testing.T, c runner.Config) (result reports.Result, e
 		}
 	})
 	demandClarity(t, result)
-	for _, problem := range hidden(recorded, result) {
+	for _, problem := range hidden.In(recorded, result) {
 		t.Error(problem)
 	}
 	b.save(t, recorded)

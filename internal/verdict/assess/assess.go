@@ -1,6 +1,6 @@
 // Package assess reconciles what the assertions, the packet rules and the judge have found in one
-// history. It is pure, and runs in the child because a history holds credentials. Whatever needs
-// more than one history is left to package grade.
+// history. It is pure, and runs in the child because a history holds credentials. It drops no violation:
+// where the history may excuse one, it adds a tag for package grade.
 package assess
 
 import (
@@ -13,12 +13,8 @@ import (
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
-// The rules that change a verdict, in the order in which they apply. docs/grading.md describes them.
-const (
-	Misled         record.Rule = "misled"
-	MissingFeature record.Rule = "missing-feature"
-	StrayDelivery  record.Rule = "stray-delivery"
-)
+// StrayDelivery is the rule that a check cannot pass on a broker that ignores Topic Filters.
+const StrayDelivery record.Rule = "stray-delivery"
 
 // History is what was found in the history of a check or scenario.
 type History struct {
@@ -28,6 +24,8 @@ type History struct {
 	Asserted  []record.Outcome
 	Judged    []judge.Violation
 	Malformed []wire.Violation
+	// MayStillArrive, if set, tells whether the check has ended too soon to show that a message is lost.
+	MayStillArrive func(judge.Violation) bool
 	// Lacks are the features that the check has used in passing and that the broker lacks.
 	Lacks []Lack
 	// SpansNodes tells that the clients were on several nodes of a cluster.
@@ -47,15 +45,17 @@ type Lack struct {
 func Check(h History) (asserted, judged []record.Outcome) {
 	h.Asserted = slices.Clone(h.Asserted)
 	h.blockMisled()
-	for _, v := range h.wellFormed() {
-		h.noteSymptom(v)
-		if o, adds := h.beyondAssertions(Outcome(v)); adds {
-			judged = append(judged, o)
+	for _, v := range h.Judged {
+		o := Outcome(v)
+		o.Excuse = h.ExcuseOf(v)
+		if !o.Excuse.Given() {
+			h.noteSymptom(v)
+			o = h.besideAssertions(o)
 		}
+		judged = append(judged, o)
 	}
 	h.excuseLacks(h.Asserted)
 	h.excuseLacks(judged)
-	judged = slices.DeleteFunc(judged, func(o record.Outcome) bool { return !o.Verdict.IsViolation() })
 	if h.Stray != "" {
 		h.Asserted = append(h.Asserted, record.Outcome{
 			Verdict: record.Inconclusive, Rules: []record.Rule{StrayDelivery},
@@ -66,10 +66,13 @@ func Check(h History) (asserted, judged []record.Outcome) {
 	return h.doubtAcrossNodes(h.Asserted), h.doubtAcrossNodes(judged)
 }
 
-// Scenario returns the violations of a generated scenario, other than its malformed packets.
+// Scenario returns the violations of a generated scenario, other than its malformed packets and
+// the violations for which ExcuseOf has an excuse.
 func Scenario(h History) (violations []record.Outcome) {
-	for _, v := range h.wellFormed() {
-		violations = append(violations, h.pointToSubject(Outcome(v)))
+	for _, v := range h.Judged {
+		if !h.ExcuseOf(v).Given() {
+			violations = append(violations, h.pointToSubject(Outcome(v)))
+		}
 	}
 	return h.doubtAcrossNodes(append(violations, h.Asserted...))
 }
@@ -99,13 +102,17 @@ func Malformed(client string, v wire.Violation) record.Outcome {
 // shownAt returns the event at which a violation showed.
 func shownAt(marks []wire.Mark) wire.EventID { return marks[len(marks)-1].Event }
 
-// wellFormed returns the judge's violations that do not rest on a malformed packet. The judge may have
-// misread such a packet, or may miss it.
-func (h History) wellFormed() []judge.Violation {
-	return slices.DeleteFunc(slices.Clone(h.Judged), func(v judge.Violation) bool {
-		at := shownAt(v.Marks)
-		return slices.ContainsFunc(h.Malformed, func(m wire.Violation) bool { return m.Event == at || v.Absence && m.Event < at })
-	})
+// ExcuseOf returns the reason why the judge may be wrong about a violation, if there is one.
+func (h History) ExcuseOf(v judge.Violation) record.Excuse {
+	at := shownAt(v.Marks)
+	restsOn := func(m wire.Violation) bool { return m.Event == at || v.Absence && m.Event < at }
+	switch {
+	case slices.ContainsFunc(h.Malformed, restsOn):
+		return record.Excuse{Rule: record.MalformedPacket, Why: "it depends on a packet that already fails as malformed"}
+	case h.MayStillArrive != nil && h.MayStillArrive(v):
+		return record.Excuse{Rule: record.MayStillArrive, Why: "the check ended before the message was overdue"}
+	}
+	return record.Excuse{}
 }
 
 // noteSymptom gives the cause of a violation to the assertions that failed for the same packet, or that
@@ -120,21 +127,27 @@ func (h History) noteSymptom(v judge.Violation) {
 	}
 }
 
-// beyondAssertions returns what a violation of the judge adds to the outcomes of the check.
+// besideAssertions relates a violation of the judge to the outcomes of the check.
 //
 // A check knows what it has provoked. So a violation that its failed assertion covers adds only its
-// broad statement, and a general violation adds nothing where the check has found the behaviour permitted.
-func (h History) beyondAssertions(o record.Outcome) (_ record.Outcome, adds bool) {
+// broad statement, and a general violation is excused where the check has found the behaviour permitted.
+func (h History) besideAssertions(o record.Outcome) record.Outcome {
 	for _, a := range h.Asserted {
+		verdict := cmp.Or(a.Excuse.Verdict, a.Verdict)
 		switch {
-		case a.Verdict.IsViolation() && covers(a, o):
-			o.General, o.FollowsFrom = true, cmp.Or(a.Statement, h.Subject)
-			return o, a.Verdict == record.Fail && o.Broad != "" && o.Broad != o.FollowsFrom
-		case o.General && (a.Verdict == record.Info || a.Verdict == record.Unsupported):
-			return o, false
+		case a.Accuses() && covers(a, o):
+			o.General = true
+			o.FollowsFrom = cmp.Or(a.Statement, h.Subject)
+			if a.Verdict != record.Fail || o.Broad == "" || o.Broad == o.FollowsFrom {
+				o.Excuse = record.Excuse{Rule: record.SameBehaviour, Why: "the check reports this under " + o.FollowsFrom}
+			}
+			return o
+		case o.General && (verdict == record.Info || verdict == record.Unsupported):
+			o.Excuse = record.Excuse{Rule: record.Permitted, Why: "the check has found a permitted limit or choice that explains it"}
+			return o
 		}
 	}
-	return o, true
+	return o
 }
 
 // covers tells whether a failed assertion is about the same behaviour as a violation of the judge.
@@ -146,19 +159,20 @@ func covers(assertion, o record.Outcome) bool {
 	})
 }
 
-// excuseLacks replaces the violations that a missing feature may explain.
+// excuseLacks tags the violations that a missing feature may explain.
 func (h History) excuseLacks(outcomes []record.Outcome) {
 	for _, lack := range h.Lacks {
 		for i, o := range outcomes {
 			o.Statement = cmp.Or(o.Statement, h.Subject)
-			if !o.Verdict.IsViolation() || o.Statement == lack.Statement || !lack.Explains(o) {
+			if !o.Accuses() || o.Statement == lack.Statement || !lack.Explains(o) {
 				continue
 			}
-			outcomes[i] = record.Outcome{Verdict: record.Unsupported, Reason: lack.Why}
+			excuse := record.Excuse{Rule: record.MissingFeature, Why: lack.Why, Verdict: record.Unsupported}
 			if lack.Statement != "" {
-				outcomes[i] = record.Blocked(lack.Statement, lack.Why)
+				excuse.Verdict = record.Inconclusive
+				excuse.BlockedBy = lack.Statement
 			}
-			outcomes[i].Rules = []record.Rule{MissingFeature}
+			outcomes[i].Excuse = excuse
 		}
 	}
 }

@@ -41,8 +41,8 @@ func TestWhatTheJudgeAddsToACheck(t *testing.T) {
 			Malformed: []wire.Violation{{Event: k.malformed}},
 		})
 		got := ""
-		for _, o := range judged {
-			got += strings.TrimSpace(string(o.Verdict) + " " + o.FollowsFrom)
+		if o := judged[0]; o.Accuses() {
+			got = strings.TrimSpace(string(o.Verdict) + " " + o.FollowsFrom)
 		}
 		if got != k.want {
 			t.Errorf("%s: %q, want %q", k.name, got, k.want)
@@ -84,8 +84,8 @@ func TestAMisleadingDeliveryBlocksOnlyLaterAssertionsOnOtherStatements(t *testin
 
 		outcomes, _ = Check(History{Asserted: outcomes, Judged: []judge.Violation{k.violation}})
 
-		if got := outcomes[0]; got.BlockedBy != k.blockedBy || (got.Verdict == "fail") != (k.blockedBy == "") {
-			t.Errorf("%s: %s, blocked by %q; want %q", k.name, got.Verdict, got.BlockedBy, k.blockedBy)
+		if got := outcomes[0]; got.Excuse.BlockedBy != k.blockedBy || got.Accuses() != (k.blockedBy == "") {
+			t.Errorf("%s: %s, blocked by %q; want %q", k.name, got.Verdict, got.Excuse.BlockedBy, k.blockedBy)
 		}
 	}
 }

@@ -25,7 +25,7 @@ type misleadingFault struct {
 // misleads tells whether the fault may explain a failed assertion.
 func (f misleadingFault) misleads(o record.Outcome, subject string) bool {
 	key := cmp.Or(o.Statement, subject)
-	if !o.Verdict.IsViolation() || slices.Contains(f.statements, key) || slices.Contains(f.related, key) {
+	if !o.Accuses() || slices.Contains(f.statements, key) || slices.Contains(f.related, key) {
 		return false
 	}
 	s, _ := normative.Lookup(key)
@@ -49,7 +49,7 @@ var misleadingFaults = []misleadingFault{
 	},
 }
 
-// blockMisled blocks the assertions that failed at or after a misleading fault.
+// blockMisled tags the assertions that failed at or after a misleading fault.
 func (h History) blockMisled() {
 	for _, v := range h.Judged {
 		at := slices.IndexFunc(misleadingFaults, func(f misleadingFault) bool {
@@ -61,8 +61,9 @@ func (h History) blockMisled() {
 		later := func(m wire.Mark) bool { return m.Event >= shownAt(v.Marks) }
 		for i, o := range h.Asserted {
 			if slices.ContainsFunc(o.Marks, later) && misleadingFaults[at].misleads(o, h.Subject) {
-				h.Asserted[i] = record.Blocked(v.Statement, Outcome(v).Reason)
-				h.Asserted[i].Rules = []record.Rule{Misled}
+				h.Asserted[i].Excuse = record.Excuse{
+					Rule: record.Misled, Why: Outcome(v).Reason, Verdict: record.Inconclusive, BlockedBy: v.Statement,
+				}
 			}
 		}
 	}

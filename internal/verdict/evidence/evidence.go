@@ -82,7 +82,7 @@ type Store struct {
 
 // Keep stores the history of a trace if one of the outcomes is a violation.
 func (s *Store) Keep(id string, trace *wire.Trace, outcomes []record.Outcome) {
-	violations := slices.DeleteFunc(slices.Clone(outcomes), func(o record.Outcome) bool { return !o.Verdict.IsViolation() })
+	violations := slices.DeleteFunc(slices.Clone(outcomes), func(o record.Outcome) bool { return !o.Accuses() })
 	if s != nil && len(violations) > 0 {
 		s.Add(New(id, trace, violations))
 	}

@@ -64,6 +64,8 @@ var reaches = []struct {
 	{"3.3.1.1 v311/MQTT-4.3.1-1 v5/MQTT-4.3.1-1", wrongDup, true},
 	{"4.6", wrongOrder, true},
 	{"v5/MQTT-3.3.2-6 3.3.2.3.2 3.3.2.3.5 3.3.2.3.6 3.3.2.3.7 3.3.2.3.9", wrongProperty, true},
+	// Retain Handling and Retain As Published.
+	{"v5/MQTT-3.3.1-10 v5/MQTT-3.3.1-11 v5/MQTT-3.3.1-12 v5/MQTT-3.3.1-13", wrongMessage &^ wrongProperty, true},
 	// A client and a server that disagree on a subscription disagree on its messages.
 	{"v311/MQTT-3.8.4-3 v311/MQTT-3.8.4-4 v5/MQTT-3.8.4-3 v5/MQTT-3.8.4-5 3.9 3.10 3.11", anyHarm, false},
 	// The Session, routing, and the state of Topic Aliases and QoS flows.
@@ -108,11 +110,14 @@ func faultOf(d *Decision) fault {
 // causeOf returns the statement of the fault whose cause the history of a violation contains, or "".
 // Of several it takes one with the same harm, and then the one that needs the most traits.
 func causeOf(d *Decision, faults []fault) string {
-	if i := slices.IndexFunc(faults, func(f fault) bool { return f.Evidence == d.Evidence && f.asserted }); i >= 0 {
-		return faults[i].Statement
+	h := d.harm()
+	for _, f := range faults {
+		// A wrong property is a fault of its own, unless the check is about something that can change properties.
+		if f.Evidence == d.Evidence && f.asserted && (h != wrongProperty || f.reach&h != 0) {
+			return f.Statement
+		}
 	}
 	var best *fault
-	h := d.harm()
 	for i, f := range faults {
 		// Of two narrower statements that one rule points to, neither is the cause of the other.
 		sibling := f.General && f.Cause == d.Cause && f.Statement != f.Broad

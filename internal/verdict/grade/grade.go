@@ -32,6 +32,8 @@ type Result struct {
 	Statements []Statement
 	// Attempts has the attempt that counts for each check, in the order of the suite.
 	Attempts []record.Attempt
+	// Excused is all that the run has seen and that no finding reports.
+	Excused []Excused
 }
 
 // Statement is a statement of the specification with its verdict.
@@ -54,6 +56,11 @@ type Decision struct {
 	Evidence *record.Attempt
 	// Elsewhere tells that the check failed or warned for another statement.
 	Elsewhere bool
+
+	// seen is the outcome before any rule applied.
+	seen record.Outcome
+	// doubts are the statements that cannot pass, because this violation was neither confirmed nor refuted.
+	doubts []string
 }
 
 // Run grades a run.
@@ -80,6 +87,7 @@ func Run(r record.Run, o Options) Result {
 			result.Statements = append(result.Statements, s)
 		}
 	}
+	result.Excused = listExcused(r, g.sheets, result.Statements)
 	return result
 }
 
@@ -97,6 +105,8 @@ type sheet struct {
 	// own are the decisions on the check's outcomes. judged and format are those on what the judge
 	// and the packet rules found beside them.
 	own, judged, format []*Decision
+	// tagged are the violations that have an excuse.
+	tagged []record.Outcome
 }
 
 // role is why an attempt is graded.
@@ -111,10 +121,21 @@ const (
 func newSheet(a record.Attempt, r role) *sheet {
 	s := &sheet{Attempt: a, role: r}
 	for _, o := range a.Outcomes {
-		s.own = append(s.own, s.decision(o))
+		if !o.Excuse.Given() {
+			s.own = append(s.own, s.decision(o))
+			continue
+		}
+		s.tagged = append(s.tagged, o)
+		if o.Excuse.Verdict != "" {
+			s.own = append(s.own, s.decision(o.Excuse.Outcome()))
+		}
 	}
 	for _, o := range a.Validation.Judged {
-		s.judged = append(s.judged, s.decision(o))
+		if o.Excuse.Given() {
+			s.tagged = append(s.tagged, o)
+		} else {
+			s.judged = append(s.judged, s.decision(o))
+		}
 	}
 	for _, o := range formatOutcomes(a.Validation.Malformed) {
 		s.format = append(s.format, s.decision(o))
@@ -124,7 +145,7 @@ func newSheet(a record.Attempt, r role) *sheet {
 
 func (s *sheet) decision(o record.Outcome) *Decision {
 	o.Statement, o.Rules = s.StatementOf(o), slices.Clip(o.Rules)
-	return &Decision{Check: s.Check, Outcome: o, Evidence: &s.Attempt}
+	return &Decision{Check: s.Check, Outcome: o, Evidence: &s.Attempt, seen: o}
 }
 
 func (s *sheet) decisions() []*Decision { return slices.Concat(s.own, s.judged, s.format) }

@@ -124,7 +124,7 @@ func TestASecondAttempt(t *testing.T) {
 		"passes":          {again(record.Conditions{}), []string{proved, "warn " + loss + " [second-run]"}},
 		"proves more":     {again(record.Conditions{}, absent, wrong(will)), []string{proved, "fail " + loss + " []", "fail " + will + " []"}},
 		"is not fair":     {again(record.Conditions{Obstacle: record.BrokerDied}, absent), []string{proved}},
-		"follows a limit": {again(record.Conditions{AfterLimit: true}), nil},
+		"follows a limit": {again(record.Conditions{AfterLimit: true}), []string{proved}},
 	} {
 		t.Run(name, func(t *testing.T) { wantViolations(t, runOf(first, c.second), scenario, c.want...) })
 	}
@@ -143,5 +143,16 @@ func TestGradingLeavesTheRecordAlone(t *testing.T) {
 	r := newRun()
 	if Run(r, Options{Strict: true}); !reflect.DeepEqual(r, newRun()) {
 		t.Errorf("the record is now %+v", r)
+	}
+}
+
+func TestALostPropertyDoesNotFollowFromRetainHandling(t *testing.T) {
+	const contentType = "v5/MQTT-3.3.2-20"
+	property := record.Outcome{
+		Verdict: record.Fail, Statement: contentType, Broad: contentType, General: true, Cause: "property-content-type",
+	}
+	for _, other := range []string{"v5/MQTT-3.3.1-11", "v5/MQTT-3.3.1-13"} {
+		r := runOf(attempt(handWritten, "retain", wrong(other)), attempt(scenario, "retain", property))
+		wantViolations(t, r, scenario, "fail "+contentType+" []")
 	}
 }

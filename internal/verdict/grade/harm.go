@@ -78,6 +78,10 @@ var harmOfCause = map[string]harm{
 	causes.OverlapIdentifier:             wrongIdentifier | lostMessage,
 }
 
+func harmOf(a *record.Attempt, o record.Outcome) harm {
+	return (&Decision{Outcome: o, Evidence: a}).harm()
+}
+
 // harm returns what the violation may do, as exactly as its cause and its marks tell.
 func (d *Decision) harm() harm {
 	cause := cmp.Or(d.Symptom, d.Cause)

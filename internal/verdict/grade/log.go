@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
-	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
 // Log follows the attempts of a run as they end. The scheduler keeps one too, and asks it which
@@ -14,6 +13,7 @@ import (
 type Log struct {
 	timeout time.Duration
 	entries []*entry
+	void    []record.Attempt
 	byID    map[string]*entry
 	// first has the result of the first confirmation of each absence.
 	first map[Absence]record.Recurrence
@@ -22,7 +22,7 @@ type Log struct {
 // entry has the attempts of one check.
 type entry struct {
 	counting record.Attempt
-	// others did not give the check its verdict, and have only the violations that hold anyway.
+	// others did not give the check its verdict, and count only with their violations.
 	others []record.Attempt
 }
 
@@ -39,35 +39,47 @@ func NewLog(timeout time.Duration) *Log {
 
 // Add enters an attempt, and tells whether it is now the one that counts for its check.
 func (l *Log) Add(a record.Attempt) bool {
-	if a.Void {
-		return false
-	}
+	a = obstructed(a)
 	e := l.byID[a.ID]
 	switch {
+	case a.Void:
+		l.void = append(l.void, a)
+		return false
 	case e == nil || !a.Repeat:
 		e = &entry{}
-		l.entries, l.byID[a.ID] = append(l.entries, e), e
+		l.entries = append(l.entries, e)
+		l.byID[a.ID] = e
 	case a.AfterLimit:
-	case a.Obstacle == record.LaterIncident:
+		e.counting.Conditions = record.Conditions{Obstacle: record.BrokerFull, Why: "the broker was at one of its limits"}
+		e.others = append(e.others, obstructed(e.counting))
+	case a.Obstacle == record.LaterIncident: // it has the facts of the counting attempt once more
 		if Alone(e.counting, false) != record.Pass {
 			return false
 		}
-		e.others = append(e.others, established(e.counting))
+		l.leaveUnconfirmed(e, a.Why)
+		e.others = append(e.others, e.counting)
+		a = obstructed(record.Attempt{Check: a.Check, Conditions: a.Conditions, Duration: a.Duration, Trace: a.Trace})
 	case a.Obstacle != "":
-		for _, absence := range l.Open(a.ID) {
-			l.confirm(e, absence, record.Confirmation{Result: record.Unconfirmed, Reason: a.Why})
-		}
+		l.leaveUnconfirmed(e, a.Why)
+		e.others = append(e.others, a)
 		return false
 	case !l.secondAttempt(e, a):
 		return false
 	}
-	e.counting = obstructed(a)
+	e.counting = a
 	if a.Obstacle == record.BrokerStalled {
-		for _, absence := range Absences(e.counting) {
-			l.confirm(e, absence, record.Confirmation{Result: record.Confirmed}) // by the control round trip
+		for _, absence := range Absences(a) { // the control round trip has confirmed them
+			l.first[absence] = cmp.Or(l.first[absence], record.Confirmed)
 		}
 	}
 	return true
+}
+
+// leaveUnconfirmed notes that the open absences of a check get no second attempt.
+func (l *Log) leaveUnconfirmed(e *entry, why string) {
+	for _, absence := range l.Open(e.counting.ID) {
+		l.confirm(e, absence, record.Confirmation{Result: record.Unconfirmed, Reason: why})
+	}
 }
 
 // secondAttempt compares a fair repeat with the counting attempt, and tells whether it replaces that.
@@ -84,22 +96,52 @@ func (l *Log) secondAttempt(e *entry, again record.Attempt) (replaces bool) {
 		}
 	}
 	if replaces {
-		e.others = append(e.others, established(e.counting))
+		e.others = append(e.others, l.beside(again, e.counting))
 	} else {
-		e.others = append(e.others, established(again))
+		e.others = append(e.others, l.beside(e.counting, again))
 	}
 	return replaces
 }
 
+// beside returns what another fair attempt adds to the counting one. The counting attempt serves as the second
+// attempt of the absences that it does not have.
+func (l *Log) beside(counting, other record.Attempt) record.Attempt {
+	open := withoutConfirmation(other)
+	repeated := func(absence Absence) bool {
+		return slices.Contains(open, absence) && slices.Contains(Absences(counting), absence)
+	}
+	for _, absence := range open {
+		if !repeated(absence) {
+			other = withConfirmation(other, absence, l.confirmation(absence, other, counting))
+		}
+	}
+	return without(other, func(o record.Outcome) bool { return o.Absence && o.Accuses() && repeated(absenceOf(other, o)) })
+}
+
+// recurs tells whether a second attempt violates the statement of an absence again, by the same rule or with the
+// same harm.
+func recurs(absence Absence, first, again record.Attempt) bool {
+	var harmed harm
+	for _, o := range first.Violations() {
+		if absenceOf(first, o) == absence {
+			harmed |= harmOf(&first, o)
+		}
+	}
+	return slices.ContainsFunc(again.Violations(), func(o record.Outcome) bool {
+		return o.Statement == absence.statement && (o.Cause == absence.cause || harmOf(&again, o)&harmed != 0)
+	})
+}
+
 // confirmation tells what a second attempt shows about an absence in the first.
 func (l *Log) confirmation(absence Absence, first, again record.Attempt) record.Confirmation {
-	if slices.ContainsFunc(again.Violations(), func(o record.Outcome) bool { return o.Statement == absence.statement }) {
+	if recurs(absence, first, again) {
 		return record.Confirmation{Result: record.Confirmed}
 	}
 	for _, o := range again.Outcomes {
 		same := func(f record.Outcome) bool { return f.Verdict == o.Verdict && f.Statement == o.Statement }
-		if recurs := o.Verdict.IsViolation() && slices.ContainsFunc(first.Outcomes, same); !recurs && o.Verdict != record.Info {
-			reason := "the second run did not get as far: " + cmp.Or(o.Reason, o.Observed)
+		asBefore := o.Accuses() && again.StatementOf(o) != absence.statement && slices.ContainsFunc(first.Outcomes, same)
+		if !asBefore && o.Verdict != record.Info {
+			reason := "the second run did not get as far: " + cmp.Or(o.Excuse.Why, o.Reason, o.Observed)
 			return record.Confirmation{Result: record.Unconfirmed, Reason: reason}
 		}
 	}
@@ -148,15 +190,20 @@ func (l *Log) Verdict(id string) record.Verdict { return Alone(l.byID[id].counti
 // Absences returns what an attempt needs a confirmation for.
 func Absences(a record.Attempt) (list []Absence) {
 	for _, o := range a.Violations() {
-		absence := Absence{statement: o.Statement, cause: o.Cause}
-		if o.Cause == "" {
-			absence.check = a.ID
-		}
+		absence := absenceOf(a, o)
 		if o.Absence && !slices.Contains(list, absence) {
 			list = append(list, absence)
 		}
 	}
 	return list
+}
+
+func absenceOf(a record.Attempt, o record.Outcome) Absence {
+	absence := Absence{statement: a.StatementOf(o), cause: o.Cause}
+	if o.Cause == "" {
+		absence.check = a.ID
+	}
+	return absence
 }
 
 func withoutConfirmation(a record.Attempt) []Absence {
@@ -171,75 +218,29 @@ func ProvesFailure(a record.Attempt) bool {
 	return slices.ContainsFunc(a.Violations(), func(o record.Outcome) bool { return !o.Absence && o.Verdict == record.Fail })
 }
 
-// established returns an attempt with only the violations that a packet proves, or that have had
-// their second attempt.
-func established(a record.Attempt) record.Attempt {
-	return withViolations(a, func(o record.Outcome) bool {
-		c, has := confirmationOf(&a, a.StatementOf(o), o.Cause)
-		return !o.Absence || has && c.Result != record.Unconfirmed
-	})
-}
-
-// withViolations returns an attempt whose only outcomes are some of its violations.
-func withViolations(a record.Attempt, keep func(record.Outcome) bool) record.Attempt {
-	drop := func(o record.Outcome) bool { return !o.Verdict.IsViolation() || !keep(o) }
-	a.Outcomes = slices.DeleteFunc(slices.Clone(a.Outcomes), drop)
-	a.Validation.Judged = slices.DeleteFunc(slices.Clone(a.Validation.Judged), drop)
-	a.Faults, a.Interrupted = nil, false
-	return a
-}
-
-// OthersUnharmed are the statements that a broker violates if one client makes it stop serving others.
-var OthersUnharmed = []string{"v311/4.8-transient-error-others", "v5/4.13.1-other-sessions-unharmed"}
-
-// obstructed applies the rule NoFairAttempt. A check that has stalled the broker keeps the violations
-// that a packet proves or the stall confirms. Any other obstacle leaves only the trace.
-func obstructed(a record.Attempt) record.Attempt {
-	if a.Obstacle == "" {
-		return a
-	}
-	rest := record.Attempt{Check: a.Check, Conditions: a.Conditions, Duration: a.Duration, Trace: a.Trace}
-	if a.Obstacle == record.BrokerStalled {
-		rest.Traits = a.Traits
-		rest.Outcomes = withViolations(a, func(o record.Outcome) bool {
-			return slices.Contains(OthersUnharmed, a.StatementOf(o)) || !o.Absence && violatingEvent(a.Trace, o.Marks).Dir == "recv"
-		}).Outcomes
-	}
-	if len(rest.Outcomes) == 0 {
-		rest.Outcomes = []record.Outcome{{Verdict: record.Inconclusive, Reason: a.Why, Rules: []record.Rule{NoFairAttempt}}}
-		if a.Obstacle == record.ChildFailed {
-			rest.Outcomes[0].Verdict = record.Error
-		}
-	}
-	return rest
-}
-
-// violatingEvent returns the first event that is marked as the violation, or the zero value.
-func violatingEvent(trace []record.Event, marks []wire.Mark) record.Event {
-	for _, e := range trace {
-		if slices.Contains(marks, wire.Mark{Event: e.N, Role: wire.RoleViolation}) {
-			return e
-		}
-	}
-	return record.Event{}
-}
-
 // sheets returns what is to be graded, in an order that does not depend on when the checks ended.
 func (l *Log) sheets() (list []*sheet) {
-	inSuite := func(a, b *entry) int {
-		return cmp.Or(cmp.Compare(a.counting.Position, b.counting.Position), cmp.Compare(a.counting.ID, b.counting.ID))
-	}
-	for _, e := range slices.SortedStableFunc(slices.Values(l.entries), inSuite) {
-		a := e.counting
-		for _, absence := range withoutConfirmation(a) {
-			if l.first[absence] == record.Confirmed {
-				a = withConfirmation(a, absence, record.Confirmation{Result: record.Confirmed})
-			}
-		}
-		list = append(list, newSheet(a, counting))
+	for _, e := range l.entries {
+		list = append(list, newSheet(l.confirmedElsewhere(e.counting), counting))
 		for _, other := range e.others {
-			list = append(list, newSheet(other, supplementary))
+			list = append(list, newSheet(l.confirmedElsewhere(onlyViolations(other)), supplementary))
 		}
 	}
+	for _, a := range l.void {
+		list = append(list, newSheet(onlyViolations(a), supplementary))
+	}
+	slices.SortStableFunc(list, func(a, b *sheet) int {
+		return cmp.Or(cmp.Compare(a.Position, b.Position), cmp.Compare(a.ID, b.ID))
+	})
 	return list
+}
+
+// confirmedElsewhere adds the confirmations that the second attempts of other checks have brought.
+func (l *Log) confirmedElsewhere(a record.Attempt) record.Attempt {
+	for _, absence := range withoutConfirmation(a) {
+		if l.first[absence] == record.Confirmed {
+			a = withConfirmation(a, absence, record.Confirmation{Result: record.Confirmed})
+		}
+	}
+	return a
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 )
 
-// The rules, in the order in which they apply. Results name them, and docs/grading.md describes them.
+// The rules, in the order in which they apply. Results name them, and docs/contributing/grading.md describes them.
 const (
 	NoFairAttempt      record.Rule = "no-fair-attempt"
 	BrokenFeature      record.Rule = "broken-feature"
@@ -56,6 +56,17 @@ func (d *Decision) change(by record.Rule, verdict record.Verdict, statement stri
 	}
 }
 
+// doubt makes a violation inconclusive, and with it the statements that it could have failed.
+func (s *sheet) doubt(d *Decision, by record.Rule) {
+	d.change(by, record.Inconclusive, d.Statement)
+	if d.Broad != "" {
+		d.doubts = []string{d.Broad}
+	}
+	if d.Broad == "" || !d.General || s.generated() {
+		d.doubts = append(d.doubts, d.Statement)
+	}
+}
+
 // trialSheet applies the rule BrokenFeature: the trial of the profile fails its statement.
 func trialSheet(t record.Trial) *sheet {
 	return newSheet(record.Attempt{
@@ -64,7 +75,7 @@ func trialSheet(t record.Trial) *sheet {
 		},
 		Outcomes: []record.Outcome{{
 			Verdict: record.Fail, Cause: record.BrokenFeature(t.Feature), Rules: []record.Rule{BrokenFeature},
-			Expected: t.Expected, Observed: t.Observed, Marks: t.Marks, Identity: t.Identity,
+			Expected: t.Expected, Observed: t.Observed, Marks: t.Marks, Identity: t.Identity, Excuse: t.Excuse,
 		}},
 		Traits: []string{t.Version}, Trace: t.Trace,
 	}, profileTrial)
@@ -134,7 +145,7 @@ func (s *sheet) secondRun() {
 		case record.Intermittent, record.Late:
 			d.change(SecondRun, record.Warn, d.Statement)
 		case record.Unconfirmed:
-			d.change(SecondRun, record.Inconclusive, d.Statement)
+			s.doubt(d, SecondRun)
 			d.Reason = "not confirmed: " + cmp.Or(c.Reason, "the second run did not get as far as the first")
 		}
 	}
@@ -160,7 +171,7 @@ func (g grading) lateWill() {
 	for _, s := range g.sheets {
 		for _, d := range s.decisions() {
 			if d.Cause == causes.WillMissing && d.Verdict.IsViolation() {
-				d.change(LateWill, record.Inconclusive, d.Statement)
+				s.doubt(d, LateWill)
 				d.BlockedBy, d.Reason = late, "the broker publishes wills late, so the wait may have been too short: "+d.Reason
 			}
 		}

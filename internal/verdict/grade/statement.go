@@ -40,6 +40,7 @@ func fileAll(sheets []*sheet, o Options) files {
 	f.addHistory(sheets)
 	f.addReasonCodes(sheets)
 	f.addTrials(sheets)
+	f.addDoubts(sheets)
 	return f
 }
 
@@ -97,8 +98,28 @@ func (f files) addCited(s *sheet) {
 // addTrials files the broken features of the profile, except those that a check shows as well.
 func (f files) addTrials(sheets []*sheet) {
 	for _, s := range sheets {
-		if s.role == profileTrial && !slices.ContainsFunc(f.own[s.Cites[0]], s.own[0].shownBy) {
+		if s.role == profileTrial && len(s.own) > 0 && !slices.ContainsFunc(f.own[s.Cites[0]], s.own[0].shownBy) {
 			f.addViolations(s)
+		}
+	}
+}
+
+// addDoubts files each unconfirmed violation under the statements that would otherwise not show it.
+func (f files) addDoubts(sheets []*sheet) {
+	for _, s := range sheets {
+		for _, d := range s.decisions() {
+			for _, key := range d.doubts {
+				shows := func(other Decision) bool { return other.Verdict.IsViolation() || slices.Contains(other.doubts, key) }
+				if slices.ContainsFunc(f.own[key], shows) {
+					continue
+				}
+				doubt := *d
+				doubt.Statement = key
+				others := slices.DeleteFunc(f.own[key], func(other Decision) bool {
+					return other.Check.ID == s.ID && other.Verdict != record.Error
+				})
+				f.own[key] = append(others, doubt)
+			}
 		}
 	}
 }
@@ -132,28 +153,42 @@ func (f files) statement(n normative.Statement) Statement {
 	case len(f.own[n.Key]) == 0 && why != "":
 		s.Verdict, s.Why = record.Untested, fmt.Sprintf("%s; what its check found stands under %s", why, s.Decisions[0].Statement)
 	default:
-		s.Decisive = decisive(s.Decisions)
+		s.Decisive = decisive(n, s.Decisions)
 		s.Verdict = s.Decisions[s.Decisive].Verdict
 	}
 	return s
 }
 
-// decisive returns the index of the decision that outweighs the others. Well-formed packets alone do
-// not outweigh an inconclusive check: a broker that does next to nothing sends those too. Nor does any
-// pass outweigh a check in which a client exited or hung: no finding would report that.
-func decisive(list []Decision) int {
-	blocked := slices.ContainsFunc(list, func(d Decision) bool { return d.Verdict == record.Inconclusive })
-	gone := slices.ContainsFunc(list, func(d Decision) bool { return d.Cause == record.ClientGone })
+// decisive returns the index of the decision that outweighs the others.
+func decisive(n normative.Statement, list []Decision) int {
 	best := -1
 	for i, d := range list {
-		if d.Verdict == record.Pass && (gone || blocked && checkid.SumsUp(d.Check.ID)) {
+		if d.Verdict == record.Pass && slices.ContainsFunc(list, func(other Decision) bool { return other.voids(d, n) }) {
 			continue
 		}
-		if best < 0 || withinStatement.before(d.Verdict, list[best].Verdict) {
+		tellsMore := best >= 0 && d.Verdict == list[best].Verdict && len(d.doubts) > 0 && len(list[best].doubts) == 0
+		if best < 0 || withinStatement.before(d.Verdict, list[best].Verdict) || tellsMore {
 			best = i
 		}
 	}
 	return best
+}
+
+// voids tells whether a decision is inconclusive in a way that a pass of the same statement does not outweigh.
+func (d Decision) voids(pass Decision, n normative.Statement) bool {
+	switch {
+	case d.Verdict != record.Inconclusive:
+		return false
+	case slices.Contains(d.doubts, n.Key), d.Cause == record.ClientGone:
+		return true
+	case checkid.SumsUp(pass.Check.ID): // a broker that does next to nothing sends well-formed packets too
+		return true
+	}
+	// A sweep shows only that an invalid packet is rejected. The hand-written check first sends the valid form. If it
+	// does not get past that, the broker may reject both.
+	isSweep := n.Actor == "client" && pass.Evidence.Played.Played > 0
+	failedSetUp := d.Statement == n.Key && len(d.Rules) == 0 && len(d.Evidence.Trace) > 0
+	return isSweep && failedSetUp
 }
 
 // compareSource orders "file:line" by file, then by line as a number.

@@ -35,7 +35,7 @@ func (m Measured) PermittedQueueLimit() int {
 // that it shares.
 type Use struct {
 	Listeners, TopicPrefixes []string
-	ClientPrefix             string
+	RunPrefix, ClientPrefix  string
 	ValidFrames              bool
 	Patience, Settle, Second time.Duration
 	Drops                    func(v wire.Version, p wire.Publish, size int) bool
@@ -48,6 +48,7 @@ func ForJudge(m Measured, u Use) judge.Profile {
 	return judge.Profile{
 		Listeners:     u.Listeners,
 		TopicPrefixes: u.TopicPrefixes,
+		RunPrefix:     u.RunPrefix,
 		ClientPrefix:  u.ClientPrefix,
 		ValidFrames:   u.ValidFrames,
 		Patience:      u.Patience,

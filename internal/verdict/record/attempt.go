@@ -60,9 +60,10 @@ type Attempt struct {
 }
 
 // Violations returns the failures and warnings of the check and the judge, each with its statement.
+// Those with an excuse are left out.
 func (a Attempt) Violations() (list []Outcome) {
 	for _, o := range slices.Concat(a.Outcomes, a.Validation.Judged) {
-		if o.Verdict.IsViolation() {
+		if o.Accuses() {
 			o.Statement = a.StatementOf(o)
 			list = append(list, o)
 		}

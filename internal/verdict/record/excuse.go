@@ -11,7 +11,7 @@ type Excuse struct {
 	BlockedBy string `json:"blockedBy,omitempty"`
 }
 
-// The rules of the tags. docs/grading.md describes them.
+// The rules of the tags. docs/contributing/grading.md describes them.
 const (
 	Misled             Rule = "misled"
 	MissingFeature     Rule = "missing-feature"
@@ -23,8 +23,12 @@ const (
 	StoreLimit         Rule = "store-limit"
 	StateAfterKill     Rule = "state-after-kill"
 	NotCausedByRestart Rule = "not-caused-by-restart"
+	SmallerScenario    Rule = "smaller-scenario"
 	NotSelected        Rule = "not-selected"
 )
+
+// Unselected is the excuse of a violation whose statement the user has left out.
+var Unselected = Excuse{Rule: NotSelected, Why: "the statement is not among those that were selected"}
 
 // Given tells whether there is an excuse.
 func (e Excuse) Given() bool { return e.Rule != "" }

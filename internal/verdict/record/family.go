@@ -30,6 +30,7 @@ type Selection func(id, key string) bool
 func (a Attempt) Split(selected Selection) (family Attempt, scenarios []Attempt) {
 	family = a
 	family.Scenarios, family.Cites = nil, slices.Clone(a.Cites)
+	family.Cases = selected.tag(a.Cases)
 	for _, s := range a.Scenarios {
 		s.Source, s.Position, s.Cites = a.Source, a.Position, a.Cites
 		if violated := s.statements(); len(violated) > 0 {
@@ -52,6 +53,24 @@ func (a Attempt) statements() (keys []string) {
 		}
 	}
 	return keys
+}
+
+// tag returns the cases with an excuse on each violation that is not selected.
+func (selected Selection) tag(cases []Case) []Case {
+	if selected == nil {
+		return cases
+	}
+	cases = slices.Clone(cases)
+	for i, c := range cases {
+		cases[i].Violations = slices.Clone(c.Violations)
+		for j, o := range c.Violations {
+			wanted := selected(c.ID, o.Statement) || o.Broad != "" && selected(c.ID, o.Broad)
+			if !wanted {
+				cases[i].Violations[j].Excuse = Unselected
+			}
+		}
+	}
+	return cases
 }
 
 // outcomesOf returns the outcomes of a scenario without the statements that are not selected.

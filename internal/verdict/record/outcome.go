@@ -64,6 +64,9 @@ type Outcome struct {
 	Observed string `json:"observed,omitempty"`
 }
 
+// Accuses tells whether the outcome is a violation without an excuse.
+func (o Outcome) Accuses() bool { return o.Verdict.IsViolation() && !o.Excuse.Given() }
+
 // Blocked returns the outcome of a check whose premise the violation of a statement has broken.
 func Blocked(by, why string) Outcome {
 	return Outcome{Verdict: Inconclusive, Reason: "blocked by " + by + ": " + why, BlockedBy: by}

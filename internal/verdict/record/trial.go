@@ -11,5 +11,6 @@ type Trial struct {
 	Observed  string      `json:"observed"`
 	Identity  Identity    `json:"identity,omitzero"`
 	Marks     []wire.Mark `json:"marks"`
+	Excuse    Excuse      `json:"excuse,omitzero"`
 	Trace     []Event     `json:"trace"`
 }

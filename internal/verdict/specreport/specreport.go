@@ -2,6 +2,7 @@
 package specreport
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -76,7 +77,11 @@ func describe(what string, f types.Failure) string {
 func readEntry(a *record.Attempt, entry types.ReportEntry) error {
 	switch v := entry.Value; entry.Name {
 	case "verdict":
-		return appendOne(v, &a.Outcomes)
+		return appendVerdict(v, a)
+	case "excusable":
+		return appendAll(v, &a.Validation.Judged)
+	case "cases":
+		return decode(v, &a.Cases)
 	case "confirmation":
 		return appendOne(v, &a.Confirmations)
 	case "observation":
@@ -104,6 +109,20 @@ func readEntry(a *record.Attempt, entry types.ReportEntry) error {
 		return err
 	}
 	return nil
+}
+
+// appendVerdict reads an outcome. For other readers of Ginkgo's report, a violation with an excuse is wrapped in
+// the outcome that it amounts to.
+func appendVerdict(v types.ReportEntryValue, a *record.Attempt) error {
+	var entry struct {
+		record.Outcome
+		Violation *record.Outcome `json:"violation"`
+	}
+	err := decode(v, &entry)
+	if err == nil {
+		a.Outcomes = append(a.Outcomes, *cmp.Or(entry.Violation, &entry.Outcome))
+	}
+	return err
 }
 
 // decode reads the value of an entry, which is JSON already if it comes from another process.

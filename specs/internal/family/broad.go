@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/mqttcheck/mqttcheck/internal/verdict/causes"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
 
@@ -65,6 +66,7 @@ func (e *explorer) replayPastBroadFaults(list []scenario) {
 	for _, s := range ended {
 		again := &result{scenario: s, done: make(chan struct{})}
 		if e.play(e.admit(s), again); again.ending == violated {
+			e.resultOf(s).setAside(anyViolation, record.Excuse{})
 			e.resultOf(s).outcome = again.outcome
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/base/quota"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
 
@@ -22,6 +23,8 @@ type Result struct {
 	// Reports has the smallest scenario for each statement and cause that failed, or those
 	// that the target asks for.
 	Reports []probe.ScenarioReport
+	// Cases has the outcome of every scenario.
+	Cases []record.Case
 	// Survival is set for a family with a restart.
 	Survival
 }
@@ -78,6 +81,8 @@ type result struct {
 	begun atomic.Bool
 	done  chan struct{} // the outcome is set
 	outcome
+	// earlier are the violations that are no part of the outcome, such as those of an earlier play.
+	earlier []record.Outcome
 	// unfinished tells that the time was up before the scenario was reduced.
 	unfinished atomic.Bool
 }
@@ -137,7 +142,7 @@ func (e *explorer) playAsked(asked []scenario) (reports []probe.ScenarioReport) 
 		e.replayPastBroadFaults(asked)
 	}
 	for _, s := range asked {
-		reports = append(reports, e.report(e.resultOf(s), func(probe.Outcome) bool { return true }))
+		reports = append(reports, e.report(e.resultOf(s), anyViolation))
 	}
 	return reports
 }
@@ -168,6 +173,7 @@ func (e *explorer) play(t *ticket, r *result) {
 		roomy := !e.store.small.Load()
 		e.playPaced(t, r)
 		if roomy && slices.ContainsFunc(r.violations, missesRetained) && e.smallStore(t) {
+			r.setAside(missesRetained, record.Excuse{Rule: record.StoreLimit, Why: "the store of retained messages may have been full"})
 			e.playPaced(t, r)
 		}
 		switch {
@@ -226,6 +232,7 @@ func (e *explorer) playWith(round int, t *ticket, r *result, pace time.Duration)
 		stage.Cramp()
 	}
 	r.stop = p.perform(func() { e.run(p, r.scenario) })
+	r.setAside(anyViolation, record.Excuse{})
 	r.played, r.violations = r.ending != interrupted, p.violations
 	if p.failed() {
 		r.ending = violated

@@ -10,6 +10,7 @@
 //	explore.go, schedule.go, outage.go playing
 //	depend.go, broad.go               which scenarios a failure rules out
 //	reduce.go, report.go              the smallest form of a scenario that fails
+//	cases.go                          the outcome of every scenario, for the record
 //	listeners.go                      the same scenarios on further listeners
 //	journey*.go, sequence_*.go, ...   the families
 package family

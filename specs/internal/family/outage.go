@@ -120,7 +120,9 @@ func (e *explorer) assess(o *outage) Survival {
 	caused := e.causedByRestart(o.crossings)
 	for _, r := range e.results {
 		if !caused[r] && len(r.violations) > 0 {
-			r.violations, r.report.Outcomes = nil, nil
+			r.setAside(anyViolation, record.Excuse{
+				Rule: record.NotCausedByRestart, Why: "it is not shown to need a restart, and other families test the rule",
+			})
 			if r.ending == violated {
 				r.stop = stop{blocked, "the scenario fails without a restart too"}
 			}
@@ -140,7 +142,7 @@ func (e *explorer) assess(o *outage) Survival {
 					survival.Example = fmt.Sprintf("%s/%s", e.SpecID(e.b.Version), e.levels(r.scenario))
 				}
 			}
-			r.violations, r.report.Outcomes = slices.DeleteFunc(r.violations, ofState), slices.DeleteFunc(r.report.Outcomes, ofState)
+			r.setAside(ofState, record.Excuse{Rule: record.StateAfterKill, Why: "a broker that is killed may lose or corrupt its state"})
 			if len(r.violations) == 0 {
 				r.stop = stop{}
 			}

@@ -147,5 +147,6 @@ func (e *explorer) summary(list []scenario, reports []probe.ScenarioReport) Resu
 	if sum.Played.Played+sum.Played.Blocked == 0 { // the spec is skipped if a scenario is
 		sum.Reason = cmp.Or(remedy, sum.Reason)
 	}
+	sum.Cases = e.cases()
 	return sum
 }
