@@ -49,6 +49,7 @@ func (j *judge) connect(c *conn) {
 		f.observed = say("CONNACK has Reason Code 0x%02x, which says that the CONNECT is invalid", c.Connack.Code)
 	case c.Answered == never && c.Ended < c.Cut && c.Ended < j.Restarted && w != nil && slices.ContainsFunc(w.Properties, travels) && !hasPacketLimit(c):
 		f.rule, f.at, f.missing, f.warning = connectWillRefused, c.Ended, gap{wire.CONNACK, "CONNACK"}, true
+		f.closed = true
 		f.observed = "the server closed the connection without CONNACK; the will has properties, which are valid"
 	default:
 		return

@@ -187,7 +187,8 @@ type finding struct {
 	owner              *conn // of a will: its version decides whether the will is due
 	triggers           []place
 	at                 place
-	missing            gap // what did not come after at; empty if at is the violation
+	missing            gap  // what did not come after at; empty if at is the violation
+	closed             bool // at is the close that came in place of the missing packet
 	expected, observed string
 	absence            bool
 	general, warning   bool
@@ -221,6 +222,9 @@ func (j *judge) report(f finding) {
 		}
 	}
 	last := wire.Mark{Event: j.Steps[f.at].Event, Role: wire.RoleViolation}
+	if f.closed {
+		v.Marks = append(v.Marks, last)
+	}
 	if f.missing.packet != 0 {
 		last.Role = wire.RoleMissing
 		last.Client = f.on.Name

@@ -28,29 +28,58 @@ type cause struct {
 	title                    string // follows "The broker" or "The client"; see [cause.titleOf] for the words in braces
 	hint                     string
 	plain                    bool // it is no row of causes.tsv
+
+	// vague tells that the title names only a harm, which different faults can do.
+	vague bool
+	// needs and unless are the circumstances without which, and with which, the title would be untrue.
+	needs, unless []string
+	// implies are the conditions that the title makes redundant. "after" stands for all events.
+	implies []string
 }
 
+// has tells whether the title has a placeholder, such as "{sent}".
+func (c *cause) has(placeholder string) bool { return strings.Contains(c.title, placeholder) }
+
 // pattern is "KEY" or "KEY@circumstance". The key may have the wildcards of [path.Match].
-type pattern struct{ key, circumstance string }
+type pattern struct {
+	key, circumstance string
+	wildcards         bool
+}
 
 var causes = sync.OnceValue(func() (list []*cause) {
 	patterns := func(field string) (list []pattern) {
 		for _, word := range strings.Fields(field) {
 			key, circumstance, _ := strings.Cut(word, "@")
-			list = append(list, pattern{key, circumstance})
+			list = append(list, pattern{key, circumstance, strings.ContainsAny(key, "*?[")})
 		}
 		return list
 	}
 	_, rows, _ := strings.Cut(causesFile, "\n")
 	for row := range strings.Lines(rows) {
 		f := strings.Split(strings.TrimRight(row, "\r\n"), "\t")
-		list = append(list, &cause{f[0], Category(f[1]), strings.Fields(f[2]), patterns(f[3]), patterns(f[4]), f[5], f[6], false})
+		traits := strings.Fields(f[5])
+		list = append(list, &cause{
+			id: f[0], category: Category(f[1]), acts: strings.Fields(f[2]),
+			statements: patterns(f[3]), consequences: patterns(f[4]), title: f[6], hint: f[7],
+			vague: slices.Contains(traits, "vague"), implies: valuesOf("implies:", traits),
+			needs: valuesOf("needs:", traits), unless: valuesOf("unless:", traits),
+		})
 	}
 	return list
 })
 
+// valuesOf returns the traits that have a prefix, without that prefix.
+func valuesOf(prefix string, traits []string) (values []string) {
+	for _, trait := range traits {
+		if value, found := strings.CutPrefix(trait, prefix); found {
+			values = append(values, value)
+		}
+	}
+	return values
+}
+
 func (p pattern) names(key string) bool {
-	if !strings.ContainsAny(p.key, "*?[") {
+	if !p.wildcards {
 		return p.key == key
 	}
 	is, _ := path.Match(p.key, key)
@@ -60,25 +89,14 @@ func (p pattern) names(key string) bool {
 // among tells whether one of the patterns is about the offence.
 func (o *offence) among(patterns []pattern) bool {
 	return slices.ContainsFunc(patterns, func(p pattern) bool {
-		return (p.circumstance == "" || o.circumstances[p.circumstance]) && (p.names(o.Statement) || p.names(o.v5))
+		return (p.names(o.Statement) || p.names(o.v5)) && (p.circumstance == "" || o.shows(p.circumstance))
 	})
-}
-
-// premises are words of titles, each with the circumstance without which such a title would be untrue.
-var premises = map[string]string{
-	"retained message":          "any-retained",
-	"Will Message":              "any-will",
-	"does not answer {trigger}": "answer-missing",
 }
 
 // fits tells whether the trace of an offence contains what the title speaks of.
 func (c *cause) fits(o *offence) bool {
-	for words, circumstance := range premises {
-		if o.act != unmarked && strings.Contains(c.title, words) && !o.circumstances[circumstance] {
-			return false
-		}
-	}
-	return true
+	lacks := func(circumstance string) bool { return !o.shows(circumstance) }
+	return o.act == unmarked || !slices.ContainsFunc(c.needs, lacks) && !slices.ContainsFunc(c.unless, o.shows)
 }
 
 func causeOf(o *offence) *cause {
@@ -111,19 +129,20 @@ func knownCause(o *offence) *cause {
 func plainCause(o *offence) *cause {
 	key := cmp.Or(o.v5, o.Statement)
 	id := strings.TrimSuffix(strings.ReplaceAll(key, "/", "-")+"-"+string(o.act), "-")
-	c := &cause{id: id, category: WrongResponse, plain: true}
+	c := &cause{id: id, category: WrongResponse, plain: true, vague: true}
 	switch {
 	case o.act == record.Accepts:
 		c.category, c.title = MissingValidation, "does not close the connection after {trigger}"
 	case o.act == record.Closes:
 		c.title = "closes the connection after {trigger}"
+		c.implies = []string{after}
 	case o.act == record.Refuses:
 		c.title = "answers {trigger} with {sent} {code}"
 	case o.act == record.Omits && o.missing == "PUBLISH":
 		c.category, c.title = Loss, "does not deliver {messages}"
 	case o.act == record.Omits:
 		c.title = "does not send {missing}"
-	case o.act == record.Sends && o.circumstances["delivered-before"]:
+	case o.act == record.Sends && o.shows("delivered-before") && !o.shows("retransmission") && !o.shows("server-alias"):
 		c.category, c.title = WrongDelivery, "delivers a message again"
 	case o.act == record.Sends && o.sent == "PUBLISH":
 		c.category, c.title = WrongDelivery, "sends a wrong or unexpected PUBLISH"

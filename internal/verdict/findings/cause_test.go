@@ -17,6 +17,16 @@ func TestTheCatalogueOfCauses(t *testing.T) {
 			t.Errorf("%s has an id twice, or the category %q, or the title %q", c.id, c.category, title)
 		}
 		ids[c.id] = true
+		for _, name := range c.unless {
+			if objections[name] == nil {
+				t.Errorf("%s has the unknown objection %q", c.id, name)
+			}
+		}
+		for _, name := range c.implies {
+			if name != after && !slices.ContainsFunc(allConditions, func(c *condition) bool { return c.name == name }) {
+				t.Errorf("%s implies the unknown condition %q", c.id, name)
+			}
+		}
 		for _, a := range c.acts {
 			if !slices.Contains(record.Acts, record.Act(a)) {
 				t.Errorf("%s has the act %q", c.id, a)

@@ -55,15 +55,26 @@ const (
 
 // Group returns the findings of a run. Each violation is a member of exactly one.
 func Group(violations []Violation) (list []Finding) {
-	for _, g := range mergeBySignature(faults(offencesOf(violations))) {
-		list = append(list, g.finding())
+	parts := split(faults(offencesOf(violations)))
+	for _, g := range mergeBySignature(parts) {
+		f := g.finding()
+		f.ID += g.idSuffix(parts)
+		list = append(list, f)
 	}
 	return list
 }
 
-// Related returns the indexes of the violations that a broad baseline accepts together.
+// Related returns the indexes of the violations that a broad baseline accepts together. Such a baseline was written
+// for the findings of an earlier release, so these groups ignore conditions and objections as that release did.
 func Related(violations []Violation) (groups [][]int) {
-	for _, g := range faults(offencesOf(violations)) {
+	all := offencesOf(violations)
+	for _, o := range all {
+		if !o.ByClient {
+			o.coarse = true
+			o.cause = causeOf(o)
+		}
+	}
+	for _, g := range faults(all) {
 		groups = append(groups, indexes(g.offences()))
 	}
 	return groups
@@ -72,7 +83,7 @@ func Related(violations []Violation) (groups [][]int) {
 // Describe returns the finding that consists of one violation.
 func Describe(v Violation) Finding { return Group([]Violation{v})[0] }
 
-// faults returns a cluster for each finding.
+// faults returns a cluster for each cause that no other cause explains.
 func faults(all []*offence) []*cluster {
 	if len(all) > 0 && all[0].ByClient { // the rules for clients name each fault
 		return byCause(all)
@@ -85,8 +96,9 @@ func (g *cluster) finding() Finding {
 	first := members[0]
 	// The id does not depend on whether the run has reduced the trace. The title describes the trace that is shown.
 	shown := first.reduced()
+	title := shown.title(members[1:])
 	f := Finding{
-		ID: first.cause.id, Title: capitalised(shown.title()), Category: shown.cause.category, Hint: shown.cause.hint,
+		ID: first.cause.id, Title: capitalised(title), Category: shown.cause.category, Hint: shown.cause.hint,
 		Members: indexes(members),
 	}
 	if shown.unsteady() {
@@ -94,19 +106,19 @@ func (g *cluster) finding() Finding {
 		f.Hint = ""
 	}
 	if !first.ByClient {
-		f.Further = g.beyond(first)
+		f.Further = g.beyond(first, title)
 	}
 	return f
 }
 
 // beyond returns a sentence for each thing that the other checks of the cluster show, and the first does not.
-func (g *cluster) beyond(first *offence) (lines []string) {
+func (g *cluster) beyond(first *offence, title string) (lines []string) {
 	for _, other := range append([]*cluster{g}, g.absorbed...) {
 		switch together := other.cause.titleOf(other.own); {
 		case other.cause.plain:
 		case other.cause != first.cause:
-			lines = append(lines, "Probably for the same reason, "+slices.MinFunc(other.own, clearer).title()+".")
-		case together != first.cause.titleOf([]*offence{first}):
+			lines = append(lines, "Probably for the same reason, "+slices.MinFunc(other.own, clearer).title(other.own)+".")
+		case together != first.cause.titleOf([]*offence{first}) && together != title:
 			lines = append(lines, "In all checks together, "+together+".")
 		}
 	}

@@ -3,7 +3,8 @@ package findings
 import (
 	"cmp"
 	"slices"
-	"strings"
+
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 )
 
 // cluster is the offences that have one cause, and the clusters that go back to the same fault.
@@ -14,6 +15,8 @@ type cluster struct {
 	// following have the cause of one of its offences in their trace.
 	following []*offence
 	taken     bool // another has absorbed it
+	// admits tells whether an offence may be a member. [split] sets it.
+	admits func(*offence) bool
 }
 
 // withConsequences returns the clusters of the offences. One that follows from another failure joins
@@ -48,11 +51,16 @@ func (o *offence) origin(all []*offence) (found *offence) {
 	}
 	for _, other := range all {
 		fits := other.Statement == o.FollowsFrom && other.FollowsFrom == "" && other.Fails
-		if fits && (found == nil || other.Check == o.Check) {
+		if fits && !other.wouldHide(o) && (found == nil || other.Check == o.Check) {
 			found = other
 		}
 	}
 	return found
+}
+
+// wouldHide tells whether another check shows a specific fault, which the title of this offence would not mention.
+func (o *offence) wouldHide(follower *offence) bool {
+	return !o.coarse && o.cause.plain && !follower.cause.vague && o.Check != follower.Check
 }
 
 // byCause returns a cluster for each cause.
@@ -99,7 +107,8 @@ func clusters(all []*offence) []*cluster {
 		for _, tie := range other.own[0].ties(other.cause.plain) {
 			if g := owner[tie]; g != nil {
 				g.absorb([]*cluster{other}, func(o *offence) bool {
-					return slices.ContainsFunc(o.ties(o.cause.plain), func(tie string) bool { return owner[tie] == g })
+					loose := o.cause.plain && !g.cause.excludes(o)
+					return slices.ContainsFunc(o.ties(loose), func(tie string) bool { return owner[tie] == g })
 				})
 			}
 		}
@@ -111,15 +120,23 @@ func clusters(all []*offence) []*cluster {
 // known cause of its own must do the same harm, or be a packet that violates a format rule.
 func (c *cause) mayExplain(o *offence) bool {
 	if o.cause.plain || o.circumstances["format"] {
-		return true
+		return !c.excludes(o)
 	}
 	return o.cause.category == c.category && slices.Contains(c.acts, string(o.act))
+}
+
+// excludes tells whether the cause is a wrong delivery and the offence a refused request. They may concern the
+// same statement, but they are not the same fault.
+func (c *cause) excludes(o *offence) bool {
+	unanswered := o.act == record.Omits && o.trigger != "" && requestOf[o.missing] == o.trigger
+	refused := o.act == record.Closes || o.act == record.Refuses || unanswered
+	return !o.coarse && c.category == WrongDelivery && refused
 }
 
 // concerns tells whether an offence is about a type of packet that the title of the cluster names, if
 // it names those that the broker has sent. A wrong SUBACK does not explain a missing CONNACK.
 func (g *cluster) concerns(o *offence) bool {
-	return !strings.Contains(g.cause.title, "{sent}") || o.circumstances["format"] || slices.ContainsFunc(g.own, func(own *offence) bool {
+	return !g.cause.has("{sent}") || o.circumstances["format"] || slices.ContainsFunc(g.own, func(own *offence) bool {
 		return own.sent == o.sent || own.sent == o.missing || own.Check == o.Check
 	})
 }
@@ -186,23 +203,6 @@ func (g *cluster) ordered() []*offence {
 }
 
 func (g *cluster) shown() *offence { return g.ordered()[0] }
-
-// clearer orders offences by how well their traces show a finding: a new failure first,
-// then one that has a trigger and needs the fewest events.
-func clearer(a, b *offence) int {
-	rank := func(o *offence) []int {
-		flaws := []bool{o.unsteady(), !o.Fails, o.Known, o.act == unmarked, o.trigger == ""}
-		var rank []int
-		for _, flaw := range flaws {
-			if rank = append(rank, 0); flaw {
-				rank[len(rank)-1] = 1
-			}
-		}
-		return append(rank, len(o.Trace))
-	}
-	return cmp.Or(slices.Compare(rank(a), rank(b)), cmp.Compare(a.Check, b.Check),
-		cmp.Compare(a.Statement, b.Statement))
-}
 
 // mergeBySignature makes one cluster of those whose reduced exchanges have the same signature.
 func mergeBySignature(list []*cluster) (kept []*cluster) {

@@ -88,8 +88,11 @@ func (h history) aboutMessage() bool {
 	return h.fault.Delivers() || h.fault.Awaited == "PUBLISH"
 }
 
-// subscription is a Topic Filter and its options, by the names of their fields.
-type subscription map[string]string
+// subscription is a Topic Filter and its options.
+type subscription struct {
+	fields map[string]string
+	row    int // the index of its SUBSCRIBE; only resubscription sets it
+}
 
 var subscriptionOptions = []string{"No Local", "Retain As Published", "Retain Handling", "QoS"}
 
@@ -100,9 +103,9 @@ func subscriptionsIn(row dissect.Row) (list []subscription) {
 	}
 	for _, f := range row.Fields {
 		if f.Name == "Topic Filter" {
-			list = append(list, subscription{f.Name: f.Raw()})
+			list = append(list, subscription{fields: map[string]string{f.Name: f.Raw()}})
 		} else if len(list) > 0 && slices.Contains(subscriptionOptions, f.Name) {
-			list[len(list)-1][f.Name] = f.Value
+			list[len(list)-1].fields[f.Name] = f.Value
 		}
 	}
 	return list
@@ -121,7 +124,7 @@ func (h history) subscriptions() (list []subscription) {
 // resubscription returns the last subscription that has replaced one of the client with the fault.
 func (h history) resubscription() (before, after subscription, found bool) {
 	current := map[string]subscription{}
-	for _, row := range h.rows {
+	for i, row := range h.rows {
 		if !h.ofVictim(row) {
 			continue
 		}
@@ -129,10 +132,11 @@ func (h history) resubscription() (before, after subscription, found bool) {
 			clear(current)
 		}
 		for _, s := range subscriptionsIn(row) {
-			if earlier := current[s["Topic Filter"]]; earlier != nil {
+			s.row = i
+			if earlier := current[s.fields["Topic Filter"]]; earlier.fields != nil {
 				before, after, found = earlier, s, true
 			}
-			current[s["Topic Filter"]] = s
+			current[s.fields["Topic Filter"]] = s
 		}
 	}
 	return before, after, found
@@ -208,4 +212,22 @@ func (h history) subscribedOnlyBefore(ms float64) (only bool) {
 		}
 	}
 	return only
+}
+
+// silentAfterTrigger tells whether the broker has sent nothing since the trigger, although the client has
+// asked for a CONNACK or has tested the connection with a further PINGREQ.
+func (h history) silentAfterTrigger() bool {
+	asked := false
+	for _, row := range slices.Backward(h.rows) {
+		switch {
+		case row.Conn != h.fault.Conn:
+		case row.Dir == "recv":
+			return false
+		case row.Role == wire.RoleTrigger:
+			return asked || row.Type == "CONNECT"
+		case row.Type == "PINGREQ":
+			asked = true
+		}
+	}
+	return false
 }

@@ -15,6 +15,9 @@ type offence struct {
 	v5    string // the statement of MQTT 5.0 that the same behaviour violates, if that is known
 	symptom
 	cause *cause
+	found map[*condition]string // a cache of [offence.words]
+	// coarse tells that the offence is grouped for a broad baseline; see [Related].
+	coarse bool
 }
 
 func offencesOf(violations []Violation) []*offence {
@@ -33,6 +36,7 @@ func newOffence(v Violation) *offence {
 	}
 	_, rows := dissect.Trace(v.Trace, v.Statement)
 	o := &offence{Violation: v, v5: statementInV5(v.Statement), symptom: symptomOf(v.Identity, rows)}
+	o.found = map[*condition]string{}
 	o.circumstances["nodes"] = v.AcrossNodes
 	if n, _ := normative.Lookup(v.Statement); o.act == unmarked && n.Basis != "" {
 		o.act = record.Accepts

@@ -22,6 +22,7 @@ type symptom struct {
 	// circumstances are those that causes.tsv may ask for: the type of the violating packet, and
 	// the words in this file.
 	circumstances map[string]bool
+	history       history
 }
 
 func symptomOf(id record.Identity, rows []dissect.Row) symptom {
@@ -31,7 +32,8 @@ func symptomOf(id record.Identity, rows []dissect.Row) symptom {
 	if s.missing == "PUBACK" && m.Trigger.Value("QoS") == "2" { // the check has waited for either
 		s.missing = "PUBREC"
 	}
-	s.circumstances = circumstances(rows, m)
+	s.history = historyOf(rows)
+	s.circumstances = circumstances(rows, m, s.history)
 	s.circumstances[id.Rule] = true
 	s.circumstances["no-"+s.missing] = true
 	s.circumstances["answer-missing"] = s.missing == "" || m.Trigger.Dir == "send" && requestOf[s.missing] == s.trigger
@@ -56,8 +58,7 @@ var requestOf = map[string]string{
 }
 
 // circumstances tells how the marked packets came about.
-func circumstances(rows []dissect.Row, m dissect.Marks) map[string]bool {
-	h := historyOf(rows)
+func circumstances(rows []dissect.Row, m dissect.Marks, h history) map[string]bool {
 	source, found := dissect.Publication(rows, m.Violation)
 	if !found {
 		source = m.Trigger
@@ -82,7 +83,7 @@ func circumstances(rows []dissect.Row, m dissect.Marks) map[string]bool {
 		"illegal-string": m.Trigger.Has(func(f dissect.Field) bool { return f.Illegal && f.Text != nil }),
 	}
 	before, after, resubscribed := h.resubscription()
-	is["same-subscription"] = resubscribed && maps.Equal(before, after)
+	is["same-subscription"] = resubscribed && maps.Equal(before.fields, after.fields)
 	is["never-subscribed"] = h.first("CONNECT").Type != "" && h.subscriptions() == nil
 	is["live"] = h.subscribedOnlyBefore(source.Ms) && m.Violation.Value("RETAIN") != "1"
 	is["resumed"], is["renumbered"], is["repeated"] = h.resumed(), h.renumbered(), h.copiesPublished() > 1
@@ -138,8 +139,12 @@ func receivedBefore(rows []dissect.Row, delivery dissect.Row) bool {
 	})
 }
 
-// anyMessages stands for messages that take no special route.
-const anyMessages = "messages"
+// Some kinds of messages.
+const (
+	anyMessages     = "messages" // they take no special route
+	resumedMessages = "messages for a resumed Session"
+	sharedMessages  = "messages for a Shared Subscription"
+)
 
 // messages names the kind of message that the marks are about.
 func (s symptom) messages() string {
@@ -151,9 +156,9 @@ func (s symptom) messages() string {
 	case is["retained"]:
 		return "retained messages"
 	case is["resumed"]:
-		return "messages for a resumed Session"
+		return resumedMessages
 	case is["shared"]:
-		return "messages for a Shared Subscription"
+		return sharedMessages
 	}
 	return anyMessages
 }

@@ -6,18 +6,16 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mqttcheck/mqttcheck/internal/verdict/dissect"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 )
 
-// title says what the trace of an offence shows, and names its conditions. No other check has a part in it,
-// so a run of this check alone has the same title.
-func (o *offence) title() string {
+// title says what the trace of an offence shows, with the conditions that the other checks of its finding have too.
+func (o *offence) title(others []*offence) string {
 	subject := "the client"
 	title := "the client " + o.cause.title
 	if !o.ByClient {
 		subject = "the broker"
-		title = o.brokerTitle()
+		title = o.brokerTitle(others)
 	}
 	switch {
 	case o.LateBy != "":
@@ -29,23 +27,39 @@ func (o *offence) title() string {
 }
 
 // brokerTitle completes the title of a broker's cause from the trace.
-func (o *offence) brokerTitle() string {
-	_, rows := dissect.Trace(o.Trace, o.Statement)
-	title, h := o.cause.titleOf([]*offence{o}), historyOf(rows)
-	fault, accepted := strings.CutPrefix(title, "the broker accepts ")
-	switch refusal := h.refusalAfterTrigger(); {
-	case o.cause.plain && (o.act == unmarked || o.aboutValue()): // the marks do not tell what is wrong
-		title = "the broker violates " + o.Statement
-	case accepted && o.act == record.Accepts && refusal.Type != "":
-		code, _, _ := strings.Cut(refusal.Refusal(), " ")
-		title = "the broker sends " + refusal.Type + " " + code + " but leaves the connection open after " + fault
-	case o.cause.category != MissingValidation && !o.circumstances["format"]:
-		title = withConditions(title, h)
+func (o *offence) brokerTitle(others []*offence) string {
+	if o.cause.plain && (o.act == unmarked || o.aboutValue()) { // the marks do not tell what is wrong
+		return "the broker violates " + o.Statement
 	}
-	if o.cause.plain && !strings.Contains(title, o.Statement) {
+	completed := *o.cause
+	completed.title = strings.NewReplacer("{accepts}", o.acceptance(), "{messages}", o.commonMessages(others)).Replace(o.cause.title)
+	title := o.withConditions(completed.titleOf([]*offence{o}), others)
+	if o.cause.plain {
 		title += " (" + bareID(o.Statement) + ")"
 	}
 	return title
+}
+
+// acceptance says how the broker has reacted to an invalid packet.
+func (o *offence) acceptance() string {
+	staysOpen := o.act == record.Accepts || o.sent == "PINGRESP"
+	refusal := o.history.refusalAfterTrigger()
+	switch {
+	case staysOpen && refusal.Type != "":
+		code, _, _ := strings.Cut(refusal.Refusal(), " ")
+		return "sends " + refusal.Type + " " + code + " but leaves the connection open after"
+	case staysOpen && o.history.silentAfterTrigger():
+		return "neither answers nor closes the connection after"
+	}
+	return "accepts"
+}
+
+// commonMessages names the kind of message that the offence and all the others are about.
+func (o *offence) commonMessages(others []*offence) string {
+	if slices.ContainsFunc(others, func(other *offence) bool { return other.messages() != o.messages() }) {
+		return anyMessages
+	}
+	return o.messages()
 }
 
 func capitalised(title string) string { return strings.ToUpper(title[:1]) + title[1:] }
@@ -78,6 +92,7 @@ func (c *cause) titleOf(list []*offence) string {
 		return cmp.Or(enumerate(words), otherwise)
 	}
 	return "the broker " + strings.NewReplacer(
+		"{accepts}", "accepts",
 		"{trigger}", all("a packet", func(o *offence) []string { return []string{o.trigger} }),
 		"{sent}", all("a packet", (*offence).wrongPacket),
 		"{missing}", all("the packet that is due", func(o *offence) []string { return []string{o.missing} }),
