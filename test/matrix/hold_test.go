@@ -22,6 +22,7 @@ var all = flag.Bool("all", false, "also run the whole suite on two brokers and t
 var familiesOfValidInput = []string{"journey", "sequence", "sweep/unusual-input", "sweep/matching"}
 
 // The checks of MQTT 3.1.1 run again over TLS and WebSocket, where the verdicts must be those of TCP.
+// Only the run over TCP reduces its failures, so the comparison also shows that reduction changes no verdict.
 func TestMosquittoIsJudgedAsArgued(t *testing.T) {
 	p := newPeer(t, "mosquitto")
 
@@ -32,7 +33,7 @@ func TestMosquittoIsJudgedAsArgued(t *testing.T) {
 		t.Fatalf("the target file has the further listeners %q, want TLS and WebSocket", tcp.also)
 	}
 	for _, url := range tcp.also {
-		other := p.judge([]string{url, "-V", "3.1.1"})
+		other := p.judge([]string{url, "-V", "3.1.1", "--no-reduce"})
 		for _, key := range slices.Sorted(maps.Keys(other.statements)) {
 			_, steady := p.argued(key)
 			if got, want := other.statements[key], tcp.statements[key]; steady && got.Verdict != want.Verdict {
@@ -130,9 +131,6 @@ func newPeer(t *testing.T, name string) peer {
 func (p peer) run(args ...string) reports.Result {
 	p.t.Helper()
 	path := filepath.Join(p.t.TempDir(), "result.json")
-	if !p.IsClient() { // only verdicts are compared, and reduction changes none
-		args = append(slices.Clip(args), "--no-reduce")
-	}
 	if err := p.m.suite(p.subject, path, args...); err != nil {
 		p.t.Fatal(err)
 	}
@@ -174,7 +172,7 @@ func (v *verdicts) add(t *testing.T, result reports.Result) (inconclusive []stri
 		t.Fatalf("the run ended early: %s", result.Run.PartialReason)
 	}
 	for _, f := range incidentsOf(result) {
-		if f.Severity == reports.Critical {
+		if f.Severity == reports.Critical || result.Run.Role == reports.ClientRole {
 			t.Fatal(f.Title)
 		}
 	}

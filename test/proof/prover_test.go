@@ -89,8 +89,13 @@ func (p prover) try(t *testing.T, tr *trial, c runner.Config) {
 	if slices.ContainsFunc(p.all, func(check scheduler.Check) bool { return check.Deep && slices.Contains(c.Select, check.ID) }) {
 		c.Depth = probe.DepthDeep
 	}
-	tr.add(p.run(withDefects(tr.defect), t, c))
+	b := withDefects(tr.defect)
+	b.reduces = hash("reduces", tr.defect.Name)%reducedOneIn == 0
+	tr.add(p.run(b, t, c))
 }
+
+// One defect in reducedOneIn is tried with reduction on, as users have it. The same kill matrix holds for it.
+const reducedOneIn = 12
 
 // prove tries a defect on its own checks, and on the hand-written checks and quick families that
 // meets accepts. The families run together with the defect's own checks, as they do for a user: a

@@ -86,7 +86,7 @@ func failedFindings(result reports.Result) []reports.Finding {
 }
 
 // This test holds that each script of a finding fails with the defect, passes without
-// it, and fails no conforming broker. It logs how many findings have a script.
+// it, and fails no conforming broker. Most findings must have a script.
 func TestScriptsTellTheDefectFromHealth_Integration(t *testing.T) {
 	tier.Integration(t)
 	p := newProver(t)
@@ -123,17 +123,23 @@ func TestScriptsTellTheDefectFromHealth_Integration(t *testing.T) {
 	if rows == nil {
 		return
 	}
-	var all string
+	var table string
 	for _, name := range sortedKeys(rows) {
 		for row := range strings.Lines(rows[name]) {
-			if all += row; !strings.Contains(row, "\ttrue\ttrue\t") {
+			table += row
+			if !strings.Contains(row, "\ttrue\ttrue\t") {
 				t.Logf("no script: %s\t%s", name, strings.TrimSpace(row))
 			}
 		}
 	}
-	found, scripts := strings.Count(all, "\n"), strings.Count(all, "\ttrue\ttrue\t")
-	t.Logf("of %d findings, %d are reduced and %d have a script", found, scripts+strings.Count(all, "\ttrue\tfalse\t"), scripts)
-	if scripts == 0 {
-		t.Error("no finding has a script")
+	found, scripts := strings.Count(table, "\n"), strings.Count(table, "\ttrue\ttrue\t")
+	t.Logf("of %d findings, %d are reduced and %d have a script", found, scripts+strings.Count(table, "\ttrue\tfalse\t"), scripts)
+	// A sample of the defects varies more than all of them do.
+	percent := 80
+	if *all {
+		percent = 88
+	}
+	if least := max(found, len(rows)) * percent / 100; scripts < least {
+		t.Errorf("%d defects have %d findings and %d scripts, want at least %d scripts", len(rows), found, scripts, least)
 	}
 }
