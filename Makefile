@@ -51,7 +51,7 @@ docs: ## write the generated pages: docs/cli.md, docs/json.md, the schemas and d
 
 proof: ## each defect fails the statements that it declares and no other (DEFECT=REGEXP, UPDATE=1)
 	$(PROOF) -run 'TestDefectsAreCaught/$(DEFECT)' $(if $(UPDATE),-update)
-	$(CLIENT_PROOF) -run 'TestClientDefectsAreCaught/$(DEFECT)'
+	$(CLIENT_PROOF) -run 'TestClientDefectsAreCaught/$(DEFECT)' $(if $(UPDATE),-update)
 
 policies: ## nothing fails under any value of any policy
 	$(PROOF) -run 'TestPoliciesAreNoFailure|TestConnectTimeout'

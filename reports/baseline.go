@@ -165,6 +165,7 @@ func (r *Result) compareWith(file string, list []Known) {
 		r.acceptReattributed(list)
 		r.acceptConsequences()
 	}
+	r.compareBreakdowns(list)
 	r.markRestatements()
 }
 

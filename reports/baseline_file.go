@@ -77,14 +77,14 @@ func parseKnown(line string) (Known, error) {
 		return Known{}, fmt.Errorf("write fail or inconclusive, a statement and a check id, not %s", quote(line))
 	}
 	statement, _, commented := strings.Cut(words[1], "#")
-	if _, ok := normative.Lookup(statement); !ok && !slices.Contains(acceptable, statement) && !slices.Contains(campaignKinds, statement) {
+	if _, ok := normative.Lookup(statement); !ok && !isAcceptable(statement) && !slices.Contains(campaignKinds, statement) {
 		return Known{}, fmt.Errorf("no statement is called %s: mqttcheck list shows them", quote(words[1]))
 	}
 	k, rest := Known{Verdict: verdict, Statement: statement}, strings.Join(words[2:], " ")
 	switch {
 	case commented:
 		rest = strings.Join(words[1:], " ")[len(statement):]
-	case slices.Contains(acceptable, statement) || k.ofCampaign():
+	case isAcceptable(statement) || k.ofCampaign():
 		id, _, _ := strings.Cut(rest, "#")
 		k.Check = strings.TrimSpace(id)
 	case len(words) > 2 && words[2] == exactWord:
@@ -161,7 +161,7 @@ func (k Known) problem(cites map[string][]string) string {
 	case !exists:
 		return fmt.Sprintf("%s has no check %q: %s", Visible(k.Statement), Visible(clip(k.Check, maxKeyBytes)), remedy)
 	case k.Exact: // a run has seen it, and a check can fail a statement that it does not cite
-	case !slices.Contains(slices.Concat(keys, acceptable, grade.OthersUnharmed), k.Statement):
+	case !isAcceptable(k.Statement) && !slices.Contains(slices.Concat(keys, grade.OthersUnharmed), k.Statement):
 		return fmt.Sprintf("the check %s does not cite %s: %s", Visible(id), Visible(k.Statement), remedy)
 	}
 	return ""

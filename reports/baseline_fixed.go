@@ -57,7 +57,7 @@ func (e evidence) fixed(k Known) bool {
 	covered := k.covered(checksByKey(s))
 	conforms := len(covered) > 0 && !slices.ContainsFunc(covered, func(c *Check) bool { return !c.conforms() })
 	switch {
-	case slices.Contains(acceptable, k.Statement):
+	case isAcceptable(k.Statement):
 		return e.incidentFixed(k) && (!scenario || playedAll)
 	case scenario:
 		return playedAll && e.clean[familyOrCheck(id)]
@@ -78,7 +78,7 @@ func (e evidence) fixed(k Known) bool {
 // incidentFixed is fixed for an entry on a stall or another finding without a statement.
 func (e evidence) incidentFixed(k Known) bool {
 	recurred := slices.ContainsFunc(e.Findings, func(f Finding) bool { return f.Kind == k.Statement })
-	if recurred || !e.whole() || e.subject().IsClient() {
+	if recurred || !e.whole() || e.subject().IsClient() != isBreakdown(k.Statement) {
 		return false
 	}
 	if k.Check == "" {

@@ -58,6 +58,7 @@ func Build(info RunInfo, specs []types.SpecReport) Result {
 		Selective: len(info.Selectors) > 0, EndedEarly: r.Run.Partial, Client: info.Role == ClientRole,
 	})
 	r.Findings = r.reduceIncidents(incidentFindings(info, graded.Attempts), run.Reductions)
+	r.Findings = append(r.Findings, breakdownFindings(grade.Breakdowns(run, info.Strict))...)
 	r.Statements, r.Observations = statements(graded), observations(graded.Attempts)
 	r.Excused = excused(graded.Excused)
 	r.reduceChecks(run.Reductions)

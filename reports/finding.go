@@ -15,6 +15,7 @@ type Finding struct {
 	// ID is unique in a result, and the same in every run that shows the fault in the same checks.
 	ID string `json:"id"`
 	// Kind is "violation", an incident ("died", "stalled", "stopped-routing"), "late-resume" or "late-qos0".
+	// A client can have "client-crashed", "client-exited", "client-hung" and "client-flooded".
 	// A campaign has "defect" for what violates no statement, such as a crash or a leak.
 	Kind string `json:"kind"`
 	// Title says what the broker did.
@@ -216,7 +217,7 @@ func (r Result) ending() (Finding, bool) {
 
 // lines returns the baseline that accepts the finding: none for a death or a warning.
 func (f Finding) lines() []Known {
-	if f.Severity != Failure || !slices.Contains(acceptable, f.Kind) {
+	if f.Severity != Failure || !isAcceptable(f.Kind) {
 		return nil
 	}
 	if len(f.Checks) == 0 {

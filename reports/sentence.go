@@ -77,6 +77,8 @@ func (r Result) outcomeInWords() headline {
 		return headline{Mood: "bad", Head: "Nothing was tested", Detail: "no check ran"}
 	case r.has(Critical) || r.Run.BrokerGone && !r.has(Failure):
 		return headline{Mood: "bad", Head: "The broker died", Detail: "otherwise " + none}
+	case r.has(Failure) && r.subject().IsClient():
+		return headline{Mood: "bad", Head: "The client failed", Detail: "it stopped working" + r.failuresInWords() + ", with " + none}
 	case r.has(Failure):
 		return headline{Mood: "bad", Head: "The broker failed", Detail: "it stopped serving or was late" + r.failuresInWords() + ", with " + none}
 	case r.Summary.Checks == 0:

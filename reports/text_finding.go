@@ -48,6 +48,8 @@ func (t *textReport) findingBody(f Finding) {
 	}
 	if t.r.Campaign != nil {
 		t.baselineKeys(f.Checks)
+	} else if isBreakdown(f.Kind) {
+		t.keys("Checks", f.Checks)
 	} else if f.Kind != Violation && len(f.Checks) > 1 {
 		t.keys("Suspects", f.Checks)
 	} else if t.verbose {

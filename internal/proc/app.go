@@ -1,7 +1,10 @@
 package proc
 
 import (
+	"errors"
 	"io"
+	"os/exec"
+	"syscall"
 	"time"
 )
 
@@ -39,6 +42,23 @@ func (a *App) Exited() <-chan struct{} { return a.exited }
 
 // Status says how it has ended, once Exited is closed.
 func (a *App) Status() string { return describe(a.job.err) }
+
+// ExitCode returns its exit code, or -1 if it has none, once Exited is closed.
+func (a *App) ExitCode() int {
+	var exit *exec.ExitError
+	switch {
+	case a.job.err == nil:
+		return 0
+	case errors.As(a.job.err, &exit):
+		return exit.ExitCode()
+	}
+	return -1
+}
+
+// Crashed tells whether the signal of a program error has ended it, once Exited is closed.
+func (a *App) Crashed() bool {
+	return bySignal(a.job.err, syscall.SIGSEGV, syscall.SIGBUS, syscall.SIGABRT, syscall.SIGFPE, syscall.SIGILL)
+}
 
 // Output returns the beginning and the end of what it has written, with secrets masked.
 func (a *App) Output() string { return a.job.output.String() }

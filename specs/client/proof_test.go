@@ -14,6 +14,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/engine/scheduler"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/virtual"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/reference/client"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/runner"
@@ -25,20 +26,30 @@ var all = flag.Bool("all", false, "run the whole suite on each defect and policy
 func sampled(i int) bool { return *all || i%16 == 0 }
 
 // run runs the suite on the reference client in virtual time.
-func run(t *testing.T, c runner.ClientConfig, defects []string, policies map[string]string) (result reports.Result) {
+func run(t *testing.T, c runner.ClientConfig, defects []string, policies map[string]string) reports.Result {
+	t.Helper()
+	result, _ := runWith(t, c, func(c *runner.ClientConfig) error { return embedded.UseClient(c, defects, policies) })
+	return result
+}
+
+// runWith runs the suite in virtual time, on the client that use puts into the configuration.
+func runWith(
+	t *testing.T, c runner.ClientConfig, use func(*runner.ClientConfig) error,
+) (result reports.Result, recorded record.Run) {
 	t.Helper()
 	checks(t) // listing needs a process, and so real time
 	virtual.Suite(t, func(t *testing.T, n network.Network) {
 		network.Set(&c, n)
-		err := embedded.UseClient(&c, defects, policies)
+		err := use(&c)
 		if err == nil {
-			result, err = runner.RunClient(t.Context(), c)
+			ctx := record.WithObserver(t.Context(), func(r record.Run) { recorded = r })
+			result, err = runner.RunClient(ctx, c)
 		}
 		if err != nil {
 			t.Error(err)
 		}
 	})
-	return result
+	return result, recorded
 }
 
 func checks(t *testing.T) []scheduler.Check {
@@ -77,6 +88,9 @@ func expectNoAccusation(t *testing.T, transport string, policies map[string]stri
 			t.Errorf("%v: %s", policies, exchange(result, s, c))
 		}
 	})
+	for _, f := range result.Findings {
+		t.Errorf("%v: %s", policies, f.Title)
+	}
 	if result.Summary.ByVerdict.Pass < 80 {
 		t.Errorf("only %d statements passed", result.Summary.ByVerdict.Pass)
 	}
@@ -115,10 +129,11 @@ func TestClientPoliciesAreNoFailure_Integration(t *testing.T) {
 	}
 }
 
-// A defect is caught if, in each version, its first statement is violated, and no statement fails that it does not
-// declare. With -all, each check has to see the violation of some defect, in a statement that it is about.
+// A defect is caught if, in each version, its first statement has the recorded grade, and no statement fails that it
+// does not declare. With -all, each check has to see the violation of some defect, in a statement that it is about.
 func TestClientDefectsAreCaught_Integration(t *testing.T) {
 	tier.Integration(t)
+	grades := readGrades(t)
 	spared, ran := map[string]scheduler.Check{}, 0
 	for _, c := range checks(t) {
 		spared[c.ID] = c
@@ -130,12 +145,20 @@ func TestClientDefectsAreCaught_Integration(t *testing.T) {
 		t.Run(d.Name, func(t *testing.T) {
 			ran++
 			result := expectCaught(t, d)
+			grade := gradeOf(d, result)
+			if grade != grades[d.Name] && !*update {
+				t.Errorf("got %q, and %s has %q; if that is meant, prove the defect with -update", grade, gradesFile, grades[d.Name])
+			}
+			grades[d.Name] = grade
 			each(result, func(s reports.Statement, c reports.Check) {
 				if (c.Verdict == reports.Fail || c.Verdict == reports.Warn) && slices.Contains(spared[c.ID].Keys, s.ID) {
 					delete(spared, c.ID)
 				}
 			})
 		})
+	}
+	if *update {
+		writeGrades(t, grades)
 	}
 	if ran == len(client.Defects()) && len(spared) > 0 {
 		t.Errorf("no defect makes these checks fail:\n%s", strings.Join(slices.Sorted(maps.Keys(spared)), "\n"))
@@ -144,12 +167,9 @@ func TestClientDefectsAreCaught_Integration(t *testing.T) {
 
 func expectCaught(t *testing.T, d client.Defect) reports.Result {
 	t.Helper()
-	c, subjects := runner.ClientConfig{}, map[string]string{}
-	for _, key := range slices.Backward(d.Violates) {
-		version, _, _ := strings.Cut(key, "/")
-		subjects[version] = key
-	}
-	if c.Versions = slices.Sorted(maps.Keys(subjects)); d.WebSocket {
+	subjects := subjectsOf(d)
+	c := runner.ClientConfig{Versions: slices.Sorted(maps.Keys(subjects))}
+	if d.WebSocket {
 		c.Transport = "ws"
 	}
 	result := run(t, c, []string{d.Name}, nil)
@@ -159,6 +179,10 @@ func expectCaught(t *testing.T, d client.Defect) reports.Result {
 			if subjects[s.Version()] == s.ID {
 				delete(subjects, s.Version())
 			}
+		}
+		missing := slices.ContainsFunc(c.Trace, func(e reports.Event) bool { return e.Role == reports.RoleMissing })
+		if c.Verdict == reports.Fail && missing && c.Confirmation == "" {
+			t.Errorf("not confirmed: %s", exchange(result, s, c))
 		}
 		surplus := c.Verdict == reports.Fail && !slices.Contains(d.Violates, s.ID) || c.Verdict == reports.Error
 		if surplus && !reported[s.ID] {
@@ -177,7 +201,7 @@ func expectCaught(t *testing.T, d client.Defect) reports.Result {
 	return result
 }
 
-// The proof accepts a warning as well as a failure. These faults are known from real libraries, with their grades.
+// These faults are known from real libraries. Each has its grade also if only its statement is selected.
 func TestKnownFaultsHaveTheirGrade(t *testing.T) {
 	for _, tc := range []struct {
 		defect, key string

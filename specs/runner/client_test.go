@@ -13,6 +13,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"runtime/debug"
 	"slices"
 	"strconv"
 	"strings"
@@ -49,6 +50,10 @@ func init() {
 	case "exits":
 		_, _ = io.ReadFull(nc, make([]byte, 4))
 		os.Exit(7)
+	case "crashes":
+		_, _ = io.ReadFull(nc, make([]byte, 4))
+		debug.SetTraceback("crash")
+		panic("no such login: hunter2hunter2")
 	case "floods":
 		for i := 0; i < 1_000_000 && send(wire.Publish{Topic: "t", Payload: "x"}); i++ {
 		}
@@ -155,6 +160,26 @@ func TestACrashAtTheStartIsNotTakenForAMissingVersion_Integration(t *testing.T) 
 		if err != nil || result.ExitCode() != want || (counts.Unsupported > 0) != (want == 0) || counts.Pass == 0 {
 			t.Errorf("%s: exit code %d with %+v: %v", ending, result.ExitCode(), counts, err)
 		}
+	}
+}
+
+func TestAProgramThatCrashesOnceFails_Integration(t *testing.T) {
+	tier.Integration(t)
+	t.Parallel()
+	c := runner.ClientConfig{Select: []string{"v311/4.3.2/receive"}}
+	if err := embedded.UseClient(&c, nil, nil); err != nil {
+		t.Fatal(err)
+	}
+	const secondLaunch = "ulimit -c 0; echo >> '%s/launches'; test $(wc -l < '%[1]s/launches') = 2"
+	c.Start = fmt.Sprintf(secondLaunch+" && exec '%s' %s crashes {port}; %s", t.TempDir(), os.Args[0], badClientArg, c.Start)
+
+	result, err := runner.RunClient(t.Context(), c)
+
+	if err != nil || result.ExitCode() != 1 || len(result.Findings) != 1 {
+		t.Fatalf("exit code %d (%v) with %+v", result.ExitCode(), err, result.Findings)
+	}
+	if f := result.Findings[0]; f.Kind != "client-crashed" || !strings.Contains(f.Output, "no such login: ***") {
+		t.Errorf("got %+v, want a crash with its masked output", f)
 	}
 }
 

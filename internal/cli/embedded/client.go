@@ -99,6 +99,8 @@ func startGoroutine(c client.Config, l testserver.Launch) *goroutine {
 
 func (g *goroutine) Exited() <-chan struct{} { return g.exited }
 func (g *goroutine) Status() string          { return fmt.Sprint(g.err) }
+func (g *goroutine) ExitCode() int           { return 1 }
+func (g *goroutine) Crashed() bool           { return false }
 func (g *goroutine) Output() string          { return "" }
 
 func (g *goroutine) Stop() {

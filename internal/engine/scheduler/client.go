@@ -184,19 +184,37 @@ func (r *clientRun) meet(ctx context.Context, w *clientWorker, c Check, selected
 			contact.Problem = o.Reason
 		}
 	}
-	// A missing close is not confirmed here: the check about it does that.
-	a.Validation.Judged = slices.DeleteFunc(a.Validation.Judged, func(o record.Outcome) bool { return o.Absence })
 	ourFault := grade.Alone(a, false) == record.Error || a.Obstacle == record.ChildFailed
 	endsVersion := profile.Connected && !profile.Usable
+	counts := selected && profile.Connected || endsVersion || ourFault
+	if !counts {
+		a.Void = true
+		a.Obstacle = cmp.Or(a.Obstacle, record.Experiment)
+		a.Why = cmp.Or(a.Why, "the connection only served to measure the client's profile")
+	}
+	tagFirstConnection(a.Outcomes, counts)
+	tagFirstConnection(a.Validation.Judged, counts)
 	r.locked(func() {
 		r.contacts[c.Version] = contact
-		if selected && profile.Connected || endsVersion || ourFault {
-			r.add(a)
-		}
+		r.add(a)
 		if contact.Problem != "" && profile.Usable {
 			r.Progress.Remark(c.Version, contact.Problem)
 		}
 	})
+}
+
+// tagFirstConnection gives an excuse to the violations that the first connection leaves to other checks.
+func tagFirstConnection(outcomes []record.Outcome, counts bool) {
+	for i, o := range outcomes {
+		switch {
+		case !o.Verdict.IsViolation():
+		case !counts:
+			outcomes[i].Excuse = record.Excuse{Rule: record.NotSelected, Why: "the first connection was not selected"}
+		case o.Absence:
+			const why = "the first connection is not repeated, so the check of this statement decides"
+			outcomes[i].Excuse = record.Excuse{Rule: record.FirstConnection, Why: why}
+		}
+	}
 }
 
 // targetOf returns the target with the profile of a check's version.
@@ -228,27 +246,15 @@ func (r *clientRun) firstAttempt(ctx context.Context, w *clientWorker, c Check) 
 	})
 }
 
-// secondAttempts runs again, with twice the timeout, each check that was inconclusive, and a check for each absence.
-// If an absence does not recur, the other checks that have it run again too.
+// mostRepeats allows for a repeat that gets further than an inconclusive attempt, for another that proves a failure,
+// and for the confirmation of an absence beside that failure.
+const mostRepeats = 3
+
+// secondAttempts runs checks again with twice the timeout, until no absence is left to confirm.
 func (r *clientRun) secondAttempts(ctx context.Context, checks []Check) {
-	pending := slices.DeleteFunc(slices.Clone(checks), func(c Check) bool {
-		_, excused := r.excused(c)
-		return excused
-	})
+	repeats := map[string]int{}
 	for {
-		var round []Check
-		taken := map[grade.Absence]bool{}
-		pending = slices.DeleteFunc(pending, func(c Check) bool {
-			due := r.log.Verdict(c.ID) == record.Inconclusive && ctx.Err() == nil
-			for _, absence := range r.log.Open(c.ID) {
-				due = due || !taken[absence] || r.log.Tried(absence)
-				taken[absence] = true
-			}
-			if due {
-				round = append(round, c)
-			}
-			return due
-		})
+		round := r.dueAgain(ctx, checks, repeats)
 		if len(round) == 0 {
 			return
 		}
@@ -256,10 +262,35 @@ func (r *clientRun) secondAttempts(ctx context.Context, checks []Check) {
 			t := r.targetOf(c)
 			t.Timeout *= 2
 			a, _ := r.play(ctx, w, c, t, c.ID+", second attempt")
-			if a.Repeat = true; a.Interrupted {
-				a.Obstacle, a.Why = record.RunEnded, stopReason(ctx)
+			a.Repeat = true
+			if a.Interrupted {
+				a.Obstacle = record.RunEnded
+				a.Why = stopReason(ctx)
 			}
-			r.locked(func() { r.add(a) })
+			r.locked(func() {
+				r.add(a)
+				repeats[c.ID]++
+			})
 		})
 	}
+}
+
+// dueAgain returns each check whose only attempt was inconclusive, and one check for each absence. If an absence
+// has not recurred in that check, it returns the other checks that have the absence too.
+func (r *clientRun) dueAgain(ctx context.Context, checks []Check, repeats map[string]int) (round []Check) {
+	taken := map[grade.Absence]bool{}
+	for _, c := range checks {
+		if _, excused := r.excused(c); excused || repeats[c.ID] == mostRepeats {
+			continue
+		}
+		due := repeats[c.ID] == 0 && r.log.Verdict(c.ID) == record.Inconclusive && ctx.Err() == nil
+		for _, absence := range r.log.Open(c.ID) {
+			due = due || !taken[absence] || r.log.Tried(absence)
+			taken[absence] = true
+		}
+		if due {
+			round = append(round, c)
+		}
+	}
+	return round
 }

@@ -16,7 +16,6 @@ type connection struct {
 	*listener.Conn
 	accepted bool
 	deaf     bool // the server answers nothing more
-	provoked bool // the server has sent an invalid packet
 
 	holding []wire.Type // the client's packets of these types get no answer yet
 	held    []Event
@@ -91,9 +90,9 @@ func (s *Server) arrive(wait time.Duration) (a arrival, ok bool) {
 				s.host.Awaiting("the client to connect; if it does not do so by itself, start it again")
 			}
 		case <-exited:
-			if exited, timeUp = nil, time.After(s.pause()); !s.exited { // its last packets may still be on their way
-				s.recordExit()
-			}
+			s.awaitExit(0)
+			exited = nil
+			timeUp = time.After(s.pause()) // its last packets may still be on their way
 		case <-timeUp:
 			return a, false
 		case <-s.ctx.Done():
@@ -135,8 +134,10 @@ func (s *Server) Accept() Event {
 	for deadline := time.Now().Add(wait); ; {
 		a, ok := s.arrive(time.Until(deadline))
 		switch {
-		case !ok && s.exited:
+		case !ok && s.exited():
 			s.GiveUp("the client did not %s%s", what, s.obstacle())
+		case !ok && s.conns == 0:
+			s.hung(Event{}, "the client did not connect within %s%s", wait.Round(time.Second), s.obstacle())
 		case !ok:
 			s.GiveUp("the client did not %s within %s%s", what, wait.Round(time.Second), s.obstacle())
 		case a.level() != 0 && a.level() != s.Version:
@@ -164,6 +165,7 @@ func (s *Server) obstacle() string {
 // adopt makes a connection the current one, and returns its CONNECT.
 func (s *Server) adopt(a arrival) Event {
 	s.conns++
+	s.provocation = provocation{}
 	s.peer.accepted, s.peer.obstacle = s.listener.Accepted(), ""
 	s.conn = &connection{Conn: a.conn, incoming: map[uint16]bool{}, outgoing: map[uint16]bool{}}
 	s.opened = s.record(Event{Kind: clientjudge.Opened, WebSocket: a.conn.WebSocket, Subprotocols: a.conn.Subprotocols})
@@ -226,6 +228,7 @@ func (s *Server) Ready() {
 	if s.Profile.Subscribes && !s.await(wait, s.subscribed) {
 		s.NeedConnection()
 		if s.peer.subscriptions = s.peer.former; !s.subscribed() {
+			s.needResponse(s.lastSent, "SUBSCRIBE")
 			s.GiveUp("the client did not subscribe")
 		}
 	}
@@ -257,6 +260,7 @@ func (s *Server) Resume(held []wire.Type, properties ...wire.Property) Event {
 func (s *Server) Forget() Event {
 	s.acceptSession()
 	s.Note("the server has lost the Session")
+	s.provocation.refusal = true
 	connack := s.Admit(false)
 	if s.Pause(); s.Profile.Subscribes {
 		s.await(s.Timeout, s.subscribed)
@@ -280,6 +284,7 @@ func (s *Server) Cut() {
 }
 
 func (s *Server) drop(kind clientjudge.Kind, text string) {
+	s.provocation.outage = s.provocation.outage || kind == clientjudge.ServerClosed
 	s.conn.Close()
 	s.conn, s.peer.left = nil, time.Now()
 	s.record(Event{Kind: kind, Text: text})

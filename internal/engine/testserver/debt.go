@@ -52,10 +52,7 @@ var answersLate = clientjudge.Should("answers-late", "", "")
 
 // probeFurther adds to the violation of a debt what the client does after a further message.
 func (s *Server) probeFurther(d Debt, trigger Event, missing *clientjudge.Violation) {
-	if !s.responds() {
-		s.giveUp(s.Connected(), "the client has stopped responding, or hangs: it sent no %s, and no answer to further messages",
-			d.Packet)
-	}
+	s.needResponse(trigger, d.Packet)
 	if s.Pause(); d.Timed || len(s.Sent(trigger, d.Match)) == 0 {
 		missing.Observed += ", although the client responded to a further message"
 		return

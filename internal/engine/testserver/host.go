@@ -63,6 +63,8 @@ func (l Launch) Fill(command string) string {
 type Program interface {
 	Exited() <-chan struct{}
 	Status() string
+	ExitCode() int
+	Crashed() bool
 	Output() string
 	Stop()
 }

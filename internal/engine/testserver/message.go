@@ -128,6 +128,9 @@ func (s *Server) Echo(delivery Event) Event {
 	echo, ok := s.Await(delivery, 2*s.Timeout, Carries(delivery))
 	if !ok {
 		s.NeedConnection()
+		if len(s.conn.held) == 0 { // otherwise the application may be waiting for the server
+			s.needResponse(delivery, "echo")
+		}
 		s.GiveUp("the client did not echo a message")
 	}
 	return echo

@@ -19,18 +19,25 @@ func (s *Server) programSays() string {
 		return ""
 	}
 	text := ""
-	if s.exited {
+	if s.exited() {
 		text = "; the program exited (" + s.program.Status() + ")"
 	}
-	lines := lastWords(s.redactor().text(s.program.Output()))
+	lines := s.output()
 	if len(lines) == 0 {
 		return text + "; it printed nothing"
 	}
-	text += "\nIts output ends with:"
-	for _, line := range lines {
-		text += fmt.Sprintf("\n  %.*s", mostLineBytes, line)
+	return text + "\nIts output ends with:\n  " + strings.Join(lines, "\n  ")
+}
+
+// output returns the last lines that the program has written, with secrets masked.
+func (s *Server) output() (lines []string) {
+	if s.program == nil {
+		return nil
 	}
-	return text
+	for _, line := range lastWords(s.redactor().text(s.program.Output())) {
+		lines = append(lines, fmt.Sprintf("%.*s", mostLineBytes, line))
+	}
+	return lines
 }
 
 // errorLine matches the line with which the runtimes of Go, Java, Node.js and Rust begin a stack trace.

@@ -64,7 +64,7 @@ func (s *Server) Measure() {
 	p.Stays, p.Reconnects = s.Connected() && alive, s.Device() // the user of a device can reconnect it
 	if p.Usable = s.Device() || alive; !p.Usable {
 		if s.Connected() {
-			s.GiveUp("the client connected, but then sent no message and acknowledged none: it seems to hang")
+			s.hung(connack, "the client connected, but then sent no message and acknowledged none: it seems to hang")
 		}
 		s.Exits()
 		s.GiveUp("the client connected, but closed the connection before it had sent or acknowledged a message")
@@ -90,9 +90,9 @@ func (s *Server) firstConnection(p *Profile) {
 	defer func() { p.Obstacle = s.obstacle() }()
 	a, ok := s.arrive(s.StartTimeout)
 	switch level := a.level(); {
-	case !ok && s.exited:
+	case !ok && s.exited():
 		crashed := len(stack.LastWords(s.program.Output(), false)) > 0 // a Go program that panics has the same code
-		p.Declined = s.program.Status() == "exit 2" && !crashed
+		p.Declined = s.program.ExitCode() == 2 && !crashed
 		s.GiveUp("the client did not connect%s", s.obstacle())
 	case !ok:
 		s.GiveUp("the client did not connect within %s%s", s.StartTimeout, s.obstacle())

@@ -89,17 +89,12 @@ func (s *Server) take(in listener.Input) Event {
 	}
 	e = s.record(e)
 	s.peer.learnSecrets(p)
-	if malformed := err != nil || Message(e).QoS == 3; malformed && s.conn.provoked {
+	if malformed := err != nil || Message(e).QoS == 3; malformed && s.provocation.invalid {
 		s.conn.deaf = true // it may be the echo of the server's own, and the check waits for a close
 	} else if malformed {
 		s.reject("a malformed " + e.Type().String())
 	}
 	return e
-}
-
-func (s *Server) flooded(how string) {
-	s.drop(clientjudge.ServerClosed, "the server closes the connection, since the client floods it")
-	s.giveUp(true, "the client floods the server: %s", how)
 }
 
 func closeNote(in listener.Input) string {
@@ -205,6 +200,7 @@ func (p *peerState) unsubscribe(filter string) {
 func (s *Server) Hold(types ...wire.Type) {
 	s.NeedConnection()
 	s.conn.holding = types
+	s.provocation.outage = len(types) > 0
 }
 
 // Release sends the answers that were withheld, and withholds no more.
@@ -230,6 +226,7 @@ func (s *Server) answerHeld() {
 func (s *Server) Answer(e Event, code byte) Event {
 	s.NeedConnection()
 	s.conn.held = slices.DeleteFunc(s.conn.held, func(held Event) bool { return held.ID == e.ID })
+	s.provocation.refusal = s.provocation.refusal || code >= 0x80
 	s.answer(e, code)
 	return s.Latest()
 }

@@ -39,7 +39,7 @@ func (s *Server) recordSent(p wire.Packet, invalid bool) Event {
 	if message, ok := p.(wire.Publish); ok && message.QoS > 0 && !invalid {
 		s.conn.incoming[message.ID] = true
 	}
-	s.conn.provoked = s.conn.provoked || invalid
+	s.provocation.invalid = s.provocation.invalid || invalid
 	s.lastSent = s.record(Event{Kind: clientjudge.FromServer, Raw: p.Append(nil, s.Version), Packet: p, Invalid: invalid})
 	return s.lastSent
 }

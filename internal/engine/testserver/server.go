@@ -41,15 +41,16 @@ type Server struct {
 	conns    int
 	conn     *connection // nil between connections
 	messages int
-	blocked  bool // see MayBeBlocked
-	exited   bool // the history has the program's exit
+	blocked  bool  // see MayBeBlocked
+	exitNote Event // the program's exit, once the history has it
 
-	opened     Event                  // the beginning of the latest connection
-	asked      wire.Connect           // its CONNECT
-	lastSent   Event                  // of the server
-	mustAccept *clientjudge.Violation // see MustAccept
-	mustRead   bool
-	attempt    record.Attempt
+	opened      Event                  // the beginning of the latest connection
+	asked       wire.Connect           // its CONNECT
+	lastSent    Event                  // of the server
+	mustAccept  *clientjudge.Violation // see MustAccept
+	mustRead    bool
+	provocation provocation
+	attempt     record.Attempt
 }
 
 // ended is the panic with which a check ends early.
@@ -69,6 +70,7 @@ func (h *Host) Play(ctx context.Context, t Target, v wire.Version, steps func(*S
 	s.history = clientjudge.History{Version: v, EarlierID: s.peer.lastID}
 	s.until(func() { steps(s) })
 	s.attempt.Validation = clientjudge.Judge(s.history)
+	s.recordExit()
 	s.attempt.Trace = s.trace()
 	return s.attempt
 }

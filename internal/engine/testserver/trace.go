@@ -55,12 +55,10 @@ func (s *Server) trace() (trace []record.Event) {
 	of := exchanges(events)
 	var marked []int
 	markedExchanges := map[exchange]bool{}
-	for _, o := range slices.Concat(s.attempt.Outcomes, s.attempt.Validation.Judged) {
-		for _, m := range o.Marks {
-			if i := int(m.Event) - 1; i >= 0 {
-				marked = append(marked, i)
-				markedExchanges[of[i]] = markedExchanges[of[i]] || m.Role != wire.RoleMissing && of[i].began != 0
-			}
+	for _, m := range s.marks() {
+		if i := int(m.Event) - 1; i >= 0 {
+			marked = append(marked, i)
+			markedExchanges[of[i]] = markedExchanges[of[i]] || m.Role != wire.RoleMissing && of[i].began != 0
 		}
 	}
 	long := len(slices.DeleteFunc(slices.Clone(of), func(x exchange) bool { return x.aid })) > wholeTrace

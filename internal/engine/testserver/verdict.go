@@ -19,12 +19,9 @@ func (s *Server) End(v record.Verdict, format string, args ...any) {
 }
 
 // GiveUp ends the check as inconclusive, with the program's own output.
-func (s *Server) GiveUp(format string, args ...any) { s.giveUp(s.exited, format, args...) }
-
-// giveUp is GiveUp that is told whether the client has exited, hangs or floods.
-func (s *Server) giveUp(gone bool, format string, args ...any) {
+func (s *Server) GiveUp(format string, args ...any) {
 	o := record.Outcome{Verdict: record.Inconclusive, Reason: fmt.Sprintf(format, args...) + s.programSays()}
-	if gone {
+	if s.exited() || s.attempt.Breakdown != nil {
 		o.Cause = record.ClientGone
 	}
 	s.attempt.Outcomes = append(s.attempt.Outcomes, o)
@@ -107,6 +104,7 @@ func (s *Server) NeedConnection() {
 
 // MustClose ends the check with a violation unless the client closes the connection.
 func (s *Server) MustClose(rule clientjudge.Rule, expected string, trigger Event) {
+	s.provocation.refusal = true
 	s.Watch(s.Timeout)
 	open := s.Missing(rule, expected, "the close of the connection", s.Timeout, trigger)
 	open.Observed = "the connection was still open after " + s.Timeout.String()
@@ -118,26 +116,9 @@ func (s *Server) MustClose(rule clientjudge.Rule, expected string, trigger Event
 }
 
 // survives is for a program whose exit has closed the connection. The application may have chosen to exit.
-var survives = clientjudge.Should("exits-after-invalid-packet", "", "")
+var survives = clientjudge.Should(exitsAfterInvalid, "", "")
 
-// Exits tells whether the program has exited. A connection closes a moment before that is known.
-func (s *Server) Exits() bool {
-	if s.program != nil && !s.exited {
-		select {
-		case <-s.program.Exited():
-			s.recordExit()
-		case <-time.After(s.Timeout / 2):
-		case <-s.ctx.Done():
-			s.interrupted()
-		}
-	}
-	return s.exited
-}
-
-func (s *Server) recordExit() {
-	s.exited = true
-	s.Note("the program exited (%s)", s.program.Status())
-}
+const exitsAfterInvalid = "exits-after-invalid-packet"
 
 func (s *Server) interrupted() {
 	s.attempt.Interrupted = true

@@ -37,6 +37,8 @@ type Attempt struct {
 	Interrupted bool `json:"interrupted,omitempty"`
 	// Exit is set if the client under test has exited.
 	Exit *Exit `json:"exit,omitempty"`
+	// Breakdown is set if the client under test has hung or has flooded the server.
+	Breakdown *Breakdown `json:"breakdown,omitempty"`
 	// Faults are those of mqttcheck, such as a panic.
 	Faults []string `json:"faults,omitempty"`
 

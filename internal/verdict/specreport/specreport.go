@@ -98,6 +98,10 @@ func readEntry(a *record.Attempt, entry types.ReportEntry) error {
 		return decode(v, &a.Traits)
 	case "played":
 		return decode(v, &a.Played)
+	case "exit":
+		return decode(v, &a.Exit)
+	case "breakdown":
+		return decode(v, &a.Breakdown)
 	case "waits":
 		return decode(v, &a.Waits)
 	case "standing":
@@ -173,6 +177,12 @@ func Attach(a record.Attempt, add func(name string, value any)) {
 	}
 	for _, o := range a.Observations {
 		add("observation", o)
+	}
+	if a.Exit != nil {
+		add("exit", *a.Exit)
+	}
+	if a.Breakdown != nil {
+		add("breakdown", *a.Breakdown)
 	}
 	add("trace", a.Trace)
 	add("waits", a.Waits)
