@@ -108,3 +108,21 @@ func TestASymptomFailsOnlyIfStrict(t *testing.T) {
 		}
 	}
 }
+
+func TestStrictFailsEveryWarningOfFuzz(t *testing.T) {
+	for fields, lenient := range map[string]int{
+		`"statement": "v5/MQTT-4.5.0-1"`:                       1,
+		`"statement": "no such statement"`:                     1,
+		`"statement": "v5/MQTT-4.5.0-1", "warning": true`:      0,
+		`"statement": "v5/MQTT-4.5.0-1", "intermittent": true`: 0,
+		`"statement": "v5/3.1.2.5-will-promptly"`:              0,
+	} {
+		summary := `{"summary": {"findings": [{"oracle": "model", "key": "k", ` + fields + `}]}}`
+		for strict, want := range map[bool]int{false: lenient, true: 1} {
+			r, err := FuzzResult(RunInfo{Strict: strict}, []byte(summary))
+			if err != nil || len(r.Findings) != 1 || r.ExitCode() != want {
+				t.Errorf("%s, strict %v: exit code %d (%v), want %d", fields, strict, r.ExitCode(), err, want)
+			}
+		}
+	}
+}

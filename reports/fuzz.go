@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mqttcheck/mqttcheck/specs/normative"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/grade"
 )
 
 // fuzzFile is what fuzz --json writes, as far as the reports show it.
@@ -38,12 +38,12 @@ type fuzzSummary struct {
 }
 
 type fuzzFinding struct {
-	Oracle, Key, About, Seed, File       string
-	Statement, Cause, Expected, Observed string
-	ID, Recurs, Output, SymptomOf        string
-	Packets, Times, Avoided              int
-	Minimised, Known, Intermittent       bool
-	Trace                                []Event
+	Oracle, Key, About, Seed, File          string
+	Statement, Cause, Expected, Observed    string
+	ID, Recurs, Output, SymptomOf           string
+	Packets, Times, Avoided                 int
+	Minimised, Known, Intermittent, Warning bool
+	Trace                                   []Event
 }
 
 // FuzzHTML writes the summary of a fuzz campaign, in the JSON that fuzz --json
@@ -76,7 +76,7 @@ func FuzzResult(info RunInfo, summary []byte) (Result, error) {
 	for _, f := range s.Findings {
 		f.Times = cmp.Or(f.Times, s.Seen[f.Oracle+"-"+f.Key])
 		fault := f.fault()
-		fault.Warning = fault.Warning && !info.Strict
+		fault.Warning = !f.sighting().Fails(info.Strict)
 		if f.File != "" {
 			fault.Command = shellJoin(slices.Concat(replay[:2], []string{f.File}, replay[2:]))
 		}
@@ -124,12 +124,17 @@ var fuzzTitles = map[string]string{
 	"differ":           "Two brokers respond differently",
 }
 
+func (f fuzzFinding) sighting() grade.Sighting {
+	return grade.Sighting{
+		Statement: f.Statement, Tolerated: f.Warning, Intermittent: f.Intermittent, Explained: f.SymptomOf != "",
+	}
+}
+
 func (f fuzzFinding) fault() Fault {
 	name := f.Oracle + "-" + f.Key
-	violated, _ := normative.Lookup(f.Statement)
 	fault := Fault{
 		Keys: strings.Fields(f.ID), Statement: f.Statement, Cause: f.Cause, Expected: f.Expected, Observed: cmp.Or(f.Observed, f.About),
-		Warning: f.Intermittent || f.SymptomOf != "" || violated.Level() == "SHOULD", Trace: f.Trace, Output: f.Output,
+		Trace: f.Trace, Output: f.Output,
 	}
 	if len(fault.Keys) == 0 {
 		fault.Keys = []string{name}

@@ -40,9 +40,9 @@ func simplest(key string, checks []scheduler.Check) []scheduler.Check {
 	return checks[:min(len(checks), mostTried)]
 }
 
-// record runs checks of a statement against the embedded reference broker, until one
+// recordExample runs checks of a statement against the embedded reference broker, until one
 // shows conforming behaviour. It returns nil if none does.
-func record(ctx context.Context, key string, checks []scheduler.Check) (*example, error) {
+func recordExample(ctx context.Context, key string, checks []scheduler.Check) (*example, error) {
 	if len(checks) == 0 {
 		return nil, nil
 	}

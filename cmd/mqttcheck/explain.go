@@ -50,7 +50,7 @@ func (a *app) explainCommand() *cobra.Command {
 			}
 			ctx, _, release := interruptible(cmd.Context())
 			defer release()
-			shown, err := record(ctx, st.Key, simplest(st.Key, candidates))
+			shown, err := recordExample(ctx, st.Key, simplest(st.Key, candidates))
 			if err != nil {
 				return exitOf(err)
 			}

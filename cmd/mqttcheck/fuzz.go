@@ -130,7 +130,7 @@ func (a *app) fuzz(cmd *cobra.Command, f fuzzFlags, urls []string) error {
 	defer release()
 	o := fuzzing.Options{
 		Address: to.Address(), Login: login, Broker: reports.MaskURL(address.URL()), Seed: f.seed, First: f.first, Most: f.most, Duration: f.duration, Workers: f.workers, Rate: f.rate,
-		Dir: f.dir, Corpus: f.corpus, Patience: f.patience, Shrink: f.slim, Known: knownToFuzz(known),
+		Dir: f.dir, Corpus: f.corpus, Patience: f.patience, Shrink: f.slim, Known: knownToFuzz(known), Warnings: true,
 		Start: a.supervised(f.hooks, to.Target, abort),
 	}
 	if !f.reports.display.quiet {

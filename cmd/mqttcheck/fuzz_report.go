@@ -47,9 +47,10 @@ type fuzzReports struct {
 func (r *fuzzReports) add(flags *pflag.FlagSet) {
 	flags.StringVar(&r.baseline, "baseline", "", "fail only on findings that are not listed in `FILE`")
 	flags.StringVar(&r.writeBaseline, "write-baseline", "", "add the findings and those of --baseline to the baseline `FILE`")
-	flags.BoolVar(&r.strict, "strict", false, "count warnings as failures, such as a rare symptom of a known finding")
+	flags.BoolVar(&r.strict, "strict", false, "count warnings as failures")
 	flags.StringVar(&r.json, "json", "", "write the summary to `FILE` as JSON, or - for stdout")
-	settings.Declare(flags, settings.Shown, "baseline", "write-baseline", "strict", "json")
+	settings.Declare(flags, settings.Shown, "baseline", "write-baseline", "json")
+	settings.Declare(flags, settings.Repeated, "strict")
 	r.addRenderings(flags)
 }
 

@@ -18,6 +18,8 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/engine/preflight"
 	"github.com/mqttcheck/mqttcheck/internal/engine/scriptrun"
 	"github.com/mqttcheck/mqttcheck/internal/permit"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/grade"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/reports"
 )
@@ -232,7 +234,7 @@ func (r *replayer) playFile(ctx context.Context, f replayedFile) (result scriptr
 		return result, err
 	}
 	found, err := r.playFinding(ctx, file)
-	if !f.isScript || found.Verdict == reports.Fail {
+	if !f.isScript || err == nil && grade.Outweighs(record.Verdict(found.Verdict), record.Verdict(result.Verdict)) {
 		result = found
 	}
 	return result, err

@@ -13,6 +13,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
 	"github.com/mqttcheck/mqttcheck/internal/engine/message"
 	"github.com/mqttcheck/mqttcheck/internal/engine/scriptrun"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/grade"
 	"github.com/mqttcheck/mqttcheck/reports"
 )
 
@@ -37,6 +38,10 @@ func (r *replayer) playFinding(ctx context.Context, file scriptrun.File) (script
 	} else if again.Happened {
 		verdict = fmt.Sprintf("it still happens: %s: %s", name, message.OneLine(again.About))
 	}
+	result := resultOfFinding(file, again, r.strict)
+	if result.Verdict == reports.Warn {
+		verdict += "; that is a warning, which fails with --strict"
+	}
 	if !r.to.named {
 		verdict += " (on " + embeddedName + ")"
 	}
@@ -48,7 +53,6 @@ func (r *replayer) playFinding(ctx context.Context, file scriptrun.File) (script
 	default:
 		fmt.Fprint(r.lines, again.Observed, verdict, "\n")
 	}
-	result := resultOfFinding(file, again)
 	result.DurationMs = float64(time.Since(began).Milliseconds())
 	return result, nil
 }
@@ -84,7 +88,7 @@ func (r *replayer) replayFinding(ctx context.Context, file scriptrun.File) (fuzz
 }
 
 // resultOfFinding restates a replayed finding for the reports.
-func resultOfFinding(file scriptrun.File, again fuzzing.Replayed) scriptrun.Result {
+func resultOfFinding(file scriptrun.File, again fuzzing.Replayed, strict bool) scriptrun.Result {
 	result := scriptrun.Result{Script: reports.Script{Path: file.Path, Verdict: reports.Pass}}
 	if !again.Happened {
 		return result
@@ -103,7 +107,9 @@ func resultOfFinding(file scriptrun.File, again fuzzing.Replayed) scriptrun.Resu
 	if !slices.Contains([]string{oracle.Crash, oracle.Hang, oracle.Leak, oracle.Sanitizer}, seenBy) {
 		fault.Cause = seenBy // without a cause or a statement, it is shown as a crash
 	}
-	result.Verdict, result.Reason = reports.Fail, message.OneLine(again.About)
+	result.Verdict = reports.Verdict(grade.Sighting{Statement: again.Statement, Tolerated: again.Warning}.Verdict(strict))
+	result.Reason = message.OneLine(again.About)
+	fault.Warning = result.Verdict == reports.Warn
 	result.Keys, result.Faults = fault.Keys, []reports.Fault{fault}
 	return result
 }

@@ -58,8 +58,12 @@ func (r *replayer) printCounts(scripts []reports.Script) {
 	for _, s := range scripts {
 		n[s.Verdict]++
 	}
-	fmt.Fprintf(r.lines, "%d files: %d failed, %d passed, %d not replayed\n",
-		len(scripts), n[reports.Fail], n[reports.Pass], n[reports.Error])
+	warned := ""
+	if n[reports.Warn] > 0 {
+		warned = fmt.Sprintf(" %d with a warning,", n[reports.Warn])
+	}
+	fmt.Fprintf(r.lines, "%d files: %d failed,%s %d passed, %d not replayed\n",
+		len(scripts), n[reports.Fail], warned, n[reports.Pass], n[reports.Error])
 }
 
 // result returns the result of the files that were played.

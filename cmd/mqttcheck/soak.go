@@ -68,6 +68,7 @@ func (a *app) soakCommand() *cobra.Command {
 	flags.IntVar(&f.load.Backlog, "backlog", 100, "let at most `N` messages queue up for a Session: no more than the broker's limit")
 	flags.StringSliceVar(&f.faults, "faults", nil, "inflict only these `KINDS`: "+faultNames()+", or none (default: all that are possible)")
 	flags.StringVar(&f.expect, "expect", "", "with `GUARANTEE` durable, a lost Session and a loss by a kill are failures")
+	flags.BoolVar(&f.Strict, "strict", false, "count warnings as failures")
 	flags.BoolVar(&f.allowRemote, "allow-remote", false, "allow a broker on another machine; you need permission to put it under load")
 	f.conn.add(flags)
 	f.addNodes(flags)
@@ -77,7 +78,7 @@ func (a *app) soakCommand() *cobra.Command {
 	flags.DurationVar(&f.Timeout, "timeout", probe.DefaultTimeout, "wait `D` for an expected packet, and 20 times as long before a message counts as lost")
 	flags.DurationVar(&f.Settle, "settle", 0, "wait `D` after each SUBACK (default: --timeout with --node)")
 	settings.Declare(flags, settings.Shown, "duration", "messages", "seed", "clients", "rate", "backlog", "faults",
-		"expect", "allow-remote", "protocol-version", "timeout", "settle")
+		"expect", "strict", "allow-remote", "protocol-version", "timeout", "settle")
 	f.addEmbedded(flags)
 	f.addOutputs(flags)
 	return neverSafe(cmd, "puts the broker under load")
@@ -102,6 +103,7 @@ func (a *app) soak(cmd *cobra.Command, f soakFlags, args []string) error {
 		return err
 	}
 	info := reports.RunInfo{Tool: version(), Seed: f.load.Seed, Command: a.args, Started: time.Now(), BaselineFile: f.out.baseline, Known: known}
+	info.Strict = f.Strict
 	stop, err := f.aim(urls)
 	if err != nil {
 		return err

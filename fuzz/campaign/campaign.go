@@ -75,6 +75,8 @@ type Options struct {
 	// accepted as a whole. What they cover is counted and not minimised, and a test case with
 	// the trigger of a known crash or hang is not sent.
 	Known []string
+	// Warnings also reports what the specification does not strictly forbid, as mqttcheck fuzz does.
+	Warnings bool
 	// Found is called with each new finding, Progress now and then.
 	Found    func(finding.File)
 	Progress func(Summary)

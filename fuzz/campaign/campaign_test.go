@@ -4,6 +4,8 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -57,7 +59,7 @@ func start(t testing.TB, nw network.Network, o reference.Options) wire.Address {
 
 func TestAHealthyBrokerIsNotAccused(t *testing.T) {
 	inMemory(t, func(t *testing.T, nw network.Network) {
-		s, err := run(t.Context(), Options{Address: start(t, nw, reference.Options{}), Seed: 5, Most: 200})
+		s, err := run(t.Context(), Options{Address: start(t, nw, reference.Options{}), Seed: 5, Most: 200, Warnings: true})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -68,6 +70,30 @@ func TestAHealthyBrokerIsNotAccused(t *testing.T) {
 			t.Errorf("%d conversations, %d packets, %d cells", s.Conversations, s.Packets, s.Cells)
 		}
 		t.Logf("%d conversations, %d packets, %.1f s", s.Conversations, s.Packets, s.Seconds)
+	})
+}
+
+func TestAWarningOfTheJudgeIsFoundAndReplayed(t *testing.T) {
+	inMemory(t, func(t *testing.T, nw network.Network) {
+		broker := start(t, nw, reference.Options{Defects: []string{"resend-reversed"}})
+		o := Options{Address: broker, Versions: []wire.Version{wire.V5}, Seed: 1, Most: 150, Shrink: generous, Warnings: true}
+		files := map[string]finding.File{}
+		o.Found = func(f finding.File) { files[f.ID] = f }
+
+		s, err := run(t.Context(), o)
+
+		i := slices.IndexFunc(s.Findings, func(f Found) bool { return f.Warning })
+		if err != nil || i < 0 {
+			t.Fatalf("no warning among %v (%v)", s.Seen, err)
+		}
+		id := s.Findings[i].ID
+		if !strings.HasPrefix(id, "model-warning-retransmitted-out-of-order/v5") {
+			t.Errorf("the warning has the key %s", id)
+		}
+		again, err := Replay(t.Context(), files[id], ReplayOptions{Address: broker, Patience: generous, timing: quick()})
+		if err != nil || !again.Happened || again.Other || !again.Warning {
+			t.Errorf("replayed as %+v (%v), want the same warning", again, err)
+		}
 	})
 }
 

@@ -44,7 +44,7 @@ func (c *campaign) text(s sighting, text string) string {
 // describe says what a sighting shows.
 func (c *campaign) describe(s sighting) Found {
 	f := Found{
-		Oracle: s.f.Oracle, Key: s.f.Key, About: c.text(s, s.f.Text), Seed: s.Name(c.o.Seed),
+		Oracle: s.f.Oracle, Key: s.f.Key, About: c.text(s, s.f.Text), Seed: s.Name(c.o.Seed), Warning: isWarning(s.f.Key),
 		Evidence: &Evidence{Trace: c.trace(s), Output: c.hide(s.output)},
 	}
 	if v := s.f.Violation; v != nil {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/mqttcheck/mqttcheck/fuzz/internal/trait"
+	"github.com/mqttcheck/mqttcheck/fuzz/model"
 	"github.com/mqttcheck/mqttcheck/fuzz/oracle"
 	"github.com/mqttcheck/mqttcheck/fuzz/play"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -85,7 +86,7 @@ func keyOf(f oracle.Finding, log *play.Log) key {
 	}
 	k.traits = trait.Of(log.Script).Routes()
 	version, _, _ := strings.Cut(v.Statement, "/")
-	if v.Cause != "" {
+	if v.Cause != "" && !v.Warning {
 		k.rule = f.Oracle + "-" + v.Cause
 	}
 	switch {
@@ -101,6 +102,9 @@ func keyOf(f oracle.Finding, log *play.Log) key {
 	}
 	return k
 }
+
+// isWarning tells whether a finding with this Key is about behaviour that the specification does not strictly forbid.
+func isWarning(findingKey string) bool { return strings.HasPrefix(findingKey, model.WarningPrefix) }
 
 var unfitForKey = regexp.MustCompile(`[^A-Za-z0-9._]+`)
 

@@ -98,6 +98,7 @@ func sumFindings(dir string, list []Found) []Found {
 				Oracle: f.Oracle, Key: f.Key, About: f.About, Seed: f.Seed, Packets: f.Script.Packets(), Bytes: f.Script.Size(), File: path,
 				Minimised: f.Minimised == finding.Fully, Script: f.Script.String(), Statement: f.Statement, Recurs: f.Recurs,
 				ID: cmp.Or(f.ID, strings.ReplaceAll(f.Oracle+"-"+f.Key, " ", "-")), Intermittent: unconfirmed(f),
+				Warning: isWarning(f.Key),
 			}
 			saved[found.ID], list = found, append(list, found)
 		}

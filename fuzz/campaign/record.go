@@ -13,6 +13,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/fuzz/play"
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
 	"github.com/mqttcheck/mqttcheck/internal/engine/files/stamp"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/grade"
 )
 
 // sighting is a finding in one play.
@@ -29,6 +30,12 @@ type sighting struct {
 
 func (p played) sighting(f oracle.Finding) sighting {
 	return sighting{Case: p.Case, as: p.as, log: p.log, f: f, key: keyOf(f, p.log)}
+}
+
+// fails tells whether a sighting is more than a warning if it is confirmed.
+func (s sighting) fails() bool {
+	v := s.f.Violation
+	return v == nil || grade.Sighting{Statement: v.Statement, Tolerated: v.Warning}.Fails(false)
 }
 
 // record is one cause: an entry of the baseline, or a new finding.

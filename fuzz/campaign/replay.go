@@ -42,6 +42,9 @@ type Replayed struct {
 	Other    bool   // what happened is not what the file says
 	Times    int    // how often it was played
 	Observed string // the packets of the last playing
+	// Statement is the violated statement, if there is one. Warning is as in Found.
+	Statement string
+	Warning   bool
 }
 
 // What a finding needs that was not given.
@@ -80,6 +83,7 @@ func Replay(ctx context.Context, f finding.File, o ReplayOptions) (Replayed, err
 	c, err := begin(ctx, Options{
 		Address: o.Address, Login: o.Login, Start: o.Start, Against: o.Against, AsOther: o.AsOther,
 		Measured: o.Measured, Patience: o.Patience, Versions: versions, Workers: 1, timing: o.timing,
+		Warnings: isWarning(f.Key),
 	})
 	defer func() { c.process.Close() }() // begin may fail after it has started the broker
 	if err != nil {
@@ -108,6 +112,9 @@ func Replay(ctx context.Context, f finding.File, o ReplayOptions) (Replayed, err
 	if len(seen) == 0 {
 		return r, cmp.Or(c.lost(), ctx.Err())
 	}
+	if slices.ContainsFunc(seen, sighting.fails) {
+		seen = slices.DeleteFunc(seen, func(s sighting) bool { return !s.fails() })
+	}
 	i := slices.IndexFunc(seen, func(s sighting) bool {
 		return s.f.Oracle == f.Oracle && (s.f.Key == f.Key || f.Oracle == oracle.Crash)
 	})
@@ -115,6 +122,8 @@ func Replay(ctx context.Context, f finding.File, o ReplayOptions) (Replayed, err
 	r.Happened, r.Other, r.About, r.Observed = true, i < 0, c.text(s, s.f.Text), c.observed(s)
 	if v := s.f.Violation; v != nil {
 		r.About += " (" + v.Statement + ")"
+		r.Statement = v.Statement
+		r.Warning = v.Warning
 	}
 	if r.Other {
 		r.About = s.f.Oracle + " " + s.f.Key + ": " + r.About
@@ -170,7 +179,7 @@ func (c *campaign) replayOnce(ctx context.Context, f finding.File, k generate.Ca
 	}
 	wanted := func(s sighting) bool { return s.f.Oracle == f.Oracle && s.f.Key == f.Key }
 	for _, s := range absent {
-		if len(seen) > 0 && (!wanted(s) || slices.ContainsFunc(seen, wanted)) {
+		if slices.ContainsFunc(seen, sighting.fails) && (!wanted(s) || slices.ContainsFunc(seen, wanted)) {
 			continue
 		}
 		if _, ok := c.replay(ctx, k, c.looking(c.o.Patience, s.f.Name())).again(s); !ok {

@@ -91,8 +91,9 @@ func (c *campaign) one(ctx context.Context, k generate.Case) {
 	if c.incidents.Load() != incidents {
 		return
 	}
-	if c.o.Against != nil && len(p.found) == 0 {
-		sightings = c.compare(ctx, p)
+	conforms := !slices.ContainsFunc(p.found, func(f oracle.Finding) bool { return !isWarning(f.Key) })
+	if c.o.Against != nil && conforms {
+		sightings = append(sightings, c.compare(ctx, p)...)
 	}
 	for _, s := range sightings {
 		c.sighted(s)
@@ -174,7 +175,7 @@ func allAccepted(log *play.Log) bool {
 // confirmed with pauses.
 func (c *campaign) looking(patience time.Duration, name string) oracle.Options {
 	o := oracle.Options{
-		Address: c.o.Address, Login: c.o.Login, Patience: patience, Profile: &c.profile,
+		Address: c.o.Address, Login: c.o.Login, Patience: patience, Profile: &c.profile, Warnings: c.o.Warnings,
 		Known: func(other string) bool { return other != name },
 	}
 	if c.process != nil {

@@ -92,6 +92,8 @@ type Found struct {
 	Times     int    `json:"times"`             // how often it was seen
 	Avoided   int    `json:"avoided,omitempty"` // test cases that were not sent for it
 	Known     bool   `json:"known,omitempty"`   // the baseline has it: there is no script
+	// Warning tells that the specification does not strictly forbid it.
+	Warning bool `json:"warning,omitempty"`
 	// Intermittent tells that no packet proves it by itself, and no replay has repeated it. It fails nothing.
 	Intermittent bool `json:"intermittent,omitempty"`
 	// SymptomOf is the entry of the baseline of which this is probably a further, rare symptom. It fails nothing.

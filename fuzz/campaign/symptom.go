@@ -59,9 +59,13 @@ func (k key) version() string {
 	return ""
 }
 
+func (k key) warns() bool { return isWarning(strings.TrimPrefix(k.rule, oracle.Model+"-")) }
+
 // explains tells whether the fault of an entry may have caused a finding, whose script has some traits.
 func (k key) explains(found key, traits trait.Set, ofDelivery bool) bool {
 	switch {
+	case k.warns() && !found.warns():
+		return false
 	case found.version() == "" || found.version() != k.version():
 		return false
 	case k.partly || k.suspected: // what it needs is not known

@@ -64,15 +64,24 @@ func (fs *findings) add(client string, f Finding) {
 // Judge returns what was wrong in a conversation whose topics begin with the
 // prefix. The profile may be nil.
 func Judge(log *play.Log, prefix string, p *Profile) []Finding {
+	return slices.DeleteFunc(JudgeWithWarnings(log, prefix, p), func(f Finding) bool { return f.Violation.Warning })
+}
+
+// WarningPrefix begins the key of a finding that the specification does not strictly forbid. Such a finding is
+// therefore never taken for a failure of the same rule.
+const WarningPrefix = "warning-"
+
+// JudgeWithWarnings is [Judge], and also returns what the specification does not strictly forbid.
+func JudgeWithWarnings(log *play.Log, prefix string, p *Profile) []Finding {
 	prefix = log.TopicPrefix + prefix
 	var found findings
 	for _, v := range judge.Judge(history(log), judgeProfile(prefix, p)) {
-		if v.Warning {
-			continue
-		}
 		key := cmp.Or(releasedKeys[v.Cause], v.Cause)
 		if v.Cause == causes.WrongAcknowledgement {
 			key = "unanswered-" + strings.ToLower(awaitedInstead(log, v).String())
+		}
+		if v.Warning {
+			key = WarningPrefix + key
 		}
 		found.add(v.Client, Finding{Key: key, Text: v.Expected + ", but " + v.Observed, Step: eventOf(log, v).Step, Absence: v.Absence, Violation: &v})
 	}

@@ -58,6 +58,8 @@ type Options struct {
 	// Known tells whether a finding of that name is of no interest any more: it is
 	// reported without making sure of it. Nil knows none.
 	Known func(name string) bool
+	// Warnings also reports what the specification does not strictly forbid.
+	Warnings bool
 }
 
 // Examine plays a script whose topics begin with the prefix. What did not come
@@ -157,7 +159,10 @@ func examine(ctx context.Context, s script.Script, prefix string, o Options) (*p
 			break // what follows on the connection may come of it
 		}
 	}
-	for _, f := range model.Judge(log, prefix, o.Profile) {
+	for _, f := range model.JudgeWithWarnings(log, prefix, o.Profile) {
+		if f.Violation.Warning && !o.Warnings {
+			continue
+		}
 		found = append(found, Finding{Oracle: Model, Key: f.Key, Step: f.Step, Text: f.Text, absent: f.Absence, Violation: f.Violation})
 	}
 	return log, found

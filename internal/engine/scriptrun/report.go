@@ -86,12 +86,11 @@ func (t *test) confirmAcrossRounds(v violation) {
 	}
 }
 
-// gravity orders the verdicts of a script. A warning does not hide that the set-up has failed.
-var gravity = []reports.Verdict{reports.Pass, reports.Warn, reports.Unsupported, reports.Inconclusive, reports.Error, reports.Fail}
-
+// worsen gives the script the verdict of one of its checks, if that outweighs the verdict so far.
 func (t *test) worsen(to record.Verdict, reason string) {
-	if slices.Index(gravity, reports.Verdict(to)) > slices.Index(gravity, t.result.Verdict) {
-		t.result.Verdict, t.result.Reason = reports.Verdict(to), reason
+	if grade.Outweighs(to, record.Verdict(t.result.Verdict)) {
+		t.result.Verdict = reports.Verdict(to)
+		t.result.Reason = reason
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/engine/supervisor"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/protocol"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/causes"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/grade"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -32,7 +33,7 @@ func (r *run) privacy() *wire.Trace { return wire.NewPrivateTrace(r.Target.Priva
 
 func (r *run) result(info reports.RunInfo, end ending, line timeline, leftovers []reports.Leftover) reports.Result {
 	s, private := r.survey(), r.privacy()
-	faults := r.findings()
+	faults := r.findings(info.Strict)
 	info.Duration, info.Interrupted = time.Since(info.Started), end.interrupted
 	switch {
 	case end.interrupted:
@@ -209,25 +210,27 @@ func (r *run) outputAround(trace []ledger.Event) (output string) {
 	return output
 }
 
-func (r *run) findings() (list []reports.Fault) {
+func (r *run) findings(strict bool) (list []reports.Fault) {
 	slices.SortFunc(r.violations, func(a, b *ledger.Violation) int {
 		return cmp.Or(cmp.Compare(a.Cause, b.Cause), clearestFirst(a, b))
 	})
 	reorders := slices.ContainsFunc(r.violations, func(v *ledger.Violation) bool { return v.Cause == causes.OutOfOrder })
 	for _, v := range r.violations {
 		if reorders && v.Cause == causes.RetransmittedOutOfOrder {
-			continue // their first attempts were probably out of order too
+			r.note("Retransmissions were out of order too (%s), probably because their first attempts were.", v.Statement)
+			continue
 		}
 		private := r.privacy()
 		trace := traceOf(v.Trace, private)
 		f := reports.Fault{
-			Keys: []string{v.Cause}, Statement: v.Statement, Cause: v.Cause, Title: titles[v.Cause], Warning: v.Warning, Trace: trace,
+			Keys: []string{v.Cause}, Statement: v.Statement, Cause: v.Cause, Title: titles[v.Cause], Trace: trace,
 			Expected: r.shortened(private.Redact(v.Expected)), Observed: r.shortened(private.Redact(v.Observed)),
 		}
 		if v.Cause == invalidPacket {
 			f.Keys = []string{v.Cause + "/" + v.Statement}
 		}
-		f.Warning = f.Warning || v.Loss() && r.mayOverflow()
+		seen := grade.Sighting{Statement: v.Statement, Tolerated: v.Warning, Explained: v.Loss() && r.mayOverflow()}
+		f.Warning = !seen.Fails(strict)
 		if v.Loss() || v.Cause == sessionLost {
 			f.Output = r.outputAround(v.Trace)
 		}

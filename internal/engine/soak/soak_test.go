@@ -137,6 +137,20 @@ func TestALossFailsUnlessTheMeasuredQueueMayOverflow(t *testing.T) {
 	}
 }
 
+func TestStrictFailsALossThatAnOverflowMayExplain(t *testing.T) {
+	inMemory(t, func(t *testing.T, n network.Network) {
+		c := config(serve(t, n, reference.Options{Defects: []string{"offline-queue-of-one"}}), 600)
+		c.Clients = 4
+		c.Faults = []Fault{ledger.Cut}
+		c.FaultEvery = 20
+		c.Profile.QueueLimit = 10
+		r, err := Run(t.Context(), c, reports.RunInfo{Started: time.Now(), Strict: true})
+		if err != nil || r.ExitCode() != 1 {
+			t.Errorf("want exit code 1 (%v):\n%s", err, text(r))
+		}
+	})
+}
+
 func TestADeathIsAFinding(t *testing.T) {
 	inMemory(t, func(t *testing.T, n network.Network) {
 		c := config(serve(t, n, reference.Options{}), 300)
