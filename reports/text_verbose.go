@@ -26,6 +26,7 @@ func (t *textReport) everything() {
 		}
 	}
 	if t.r.Campaign != nil {
+		t.list(excusedHeading, t.r.excusedItems(), maxEntries)
 		t.leftovers()
 		t.campaign()
 		t.conclusion()

@@ -86,9 +86,9 @@ var arrows = map[string][]string{
 	"fuzz/internal/trait": {"fuzz/script", "internal/mqtt/transcript", "specs/wire"},
 	"fuzz/shrink":         {"internal/mqtt/fields", "fuzz/internal/trait", "fuzz/script", "specs/wire"},
 	"fuzz/finding":        {"internal/engine/files/stamp", "fuzz/script", "internal/mqtt/fields"},
-	"fuzz/campaign":       {"internal/engine/supervisor", "internal/verdict/causes", "internal/engine/files/stamp", "internal/permit", "internal/base/stack", "internal/base/waitlock", "fuzz/...", "internal/mqtt/auth", "internal/proc", "specs/wire"},
+	"fuzz/campaign":       {"internal/verdict/grade", "internal/engine/supervisor", "internal/verdict/causes", "internal/engine/files/stamp", "internal/permit", "internal/base/stack", "internal/base/waitlock", "fuzz/...", "internal/mqtt/auth", "internal/proc", "specs/wire"},
 
-	"internal/engine/soak":        {"internal/engine/supervisor", "internal/verdict/causes", "internal/base/waitlock", "internal/engine/control", "internal/engine/message", "internal/engine/preflight", "internal/mqtt/protocol", "internal/engine/soak/ledger", "internal/base/words", "reports", "specs/probe", "specs/wire", "golang.org/x/text/..."},
+	"internal/engine/soak":        {"internal/verdict/grade", "internal/engine/supervisor", "internal/verdict/causes", "internal/base/waitlock", "internal/engine/control", "internal/engine/message", "internal/engine/preflight", "internal/mqtt/protocol", "internal/engine/soak/ledger", "internal/base/words", "reports", "specs/probe", "specs/wire", "golang.org/x/text/..."},
 	"internal/engine/soak/ledger": {"internal/verdict/causes", "internal/base/words", "specs/wire"},
 
 	// The engine. It knows a broker by its address, and no exit code.

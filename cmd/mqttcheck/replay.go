@@ -43,8 +43,8 @@ A script is judged by its assertions (must, never) and by the specification. The
 what could not be judged. docs/scripts.md describes how to write a script.
 
 A finding of the fuzzer is played often enough for the rate at which its file says it recurs.
-It fails on any violation, crash or hang, also on another than the one that was found. A leak
-or a busy loop needs --start, and a difference needs a second broker (--against).
+It fails on any violation, crash or hang, also on another than the one that was found. A warning
+fails only with --strict. A leak or a busy loop needs --start, and a difference needs a second broker (--against).
 
 With --start each file meets a fresh broker. Findings and reproducers do not contain the user
 name and password: pass them again, in the address or with -u and -P.

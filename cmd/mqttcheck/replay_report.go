@@ -90,6 +90,9 @@ func (r *replayer) result(info reports.RunInfo) reports.Result {
 		}
 	}
 	result := reports.BuildCampaign(info, c, faults)
+	for _, script := range r.results {
+		result.Excused = append(result.Excused, script.Excused...)
+	}
 	const mostLeftovers = 1000
 	result.Leftovers = leftovers[:min(len(leftovers), mostLeftovers)]
 	result.LeftoversOmitted = len(leftovers) - len(result.Leftovers)

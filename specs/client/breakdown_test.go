@@ -10,6 +10,7 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/internal/base/network"
 	"github.com/mqttcheck/mqttcheck/internal/engine/testserver"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/hidden"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/reference/client"
 	"github.com/mqttcheck/mqttcheck/reference/packet"
@@ -175,6 +176,14 @@ func TestAnExitOfTheApplicationsChoiceIsExcused(t *testing.T) {
 		if len(r.Findings) > 0 || !slices.ContainsFunc(recorded.Attempts, excused) {
 			t.Errorf("%s: exit code %d with %+v, want an excused exit", rule, r.ExitCode(), r.Findings)
 		}
+	}
+}
+
+func TestADroppedExitIsNoticed(t *testing.T) {
+	r, recorded := runLaunches(t, receiveQoS1, false, healthy, crashes, healthy)
+	r.Findings = nil
+	if problems := hidden.In(recorded, r); len(problems) != 1 {
+		t.Errorf("got %q, want the exit", problems)
 	}
 }
 

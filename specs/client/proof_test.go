@@ -12,6 +12,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/base/network"
 	"github.com/mqttcheck/mqttcheck/internal/cli/embedded"
 	"github.com/mqttcheck/mqttcheck/internal/engine/scheduler"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/hidden"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/virtual"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
@@ -32,7 +33,8 @@ func run(t *testing.T, c runner.ClientConfig, defects []string, policies map[str
 	return result
 }
 
-// runWith runs the suite in virtual time, on the client that use puts into the configuration.
+// runWith runs the suite in virtual time, on the client that use puts into the configuration. The result
+// may hide nothing of the record.
 func runWith(
 	t *testing.T, c runner.ClientConfig, use func(*runner.ClientConfig) error,
 ) (result reports.Result, recorded record.Run) {
@@ -49,6 +51,9 @@ func runWith(
 			t.Error(err)
 		}
 	})
+	for _, problem := range hidden.In(recorded, result) {
+		t.Error(problem)
+	}
 	return result, recorded
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/fuzz/play"
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/fields"
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/transcript"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/grade"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
@@ -23,7 +24,7 @@ func (t *test) ruleAttempts(plays []*played) (list []record.Attempt) {
 		a := newAttempt(i, len(list), p)
 		for _, o := range p.violations {
 			if l, lacks := t.lackBy(p.Line(o.Marks[len(o.Marks)-1].Event)); lacks && (o.Absence || o.General) {
-				o = l.outcome()
+				o.Excuse = l.excuse()
 			}
 			a.Outcomes = append(a.Outcomes, o)
 		}
@@ -38,11 +39,20 @@ func (t *test) ruleAttempts(plays []*played) (list []record.Attempt) {
 }
 
 func newAttempt(index, earlier int, p *played) record.Attempt {
-	return record.Attempt{
+	a := record.Attempt{
 		Check:      record.Check{ID: "script", Position: index},
 		Conditions: record.Conditions{Repeat: earlier > 0},
 		Waits:      record.Waits{Longest: p.slowest},
 	}
+	if p.obstacle != "" { // the grader needs the packets to tell what the obstacle cannot explain
+		a.Obstacle = p.obstacle
+		a.Why = "the broker did not serve a new client after the script"
+		a.Trace = record.Events(p.Trace)
+		if slices.ContainsFunc(p.read.Conns, func(c *transcript.Conn) bool { return c.Will != nil }) {
+			a.Traits = []string{"will"}
+		}
+	}
+	return a
 }
 
 // isFailedAssertion tells whether a failed wait counts against the broker.
@@ -56,7 +66,12 @@ func (t *test) isFailedAssertion(p *played, w play.Wait) bool {
 func (t *test) failedSetUp(p *played, w play.Wait) record.Outcome {
 	st := t.file.Script[w.Step]
 	if l, lacks := t.lackBy(math.MaxInt); lacks { // the script could not have got past that line anyway
-		return l.outcome()
+		if p.isSetUp(w) {
+			return l.excuse().Outcome()
+		}
+		o := t.assertionOutcome(p, w)
+		o.Excuse = l.excuse()
+		return o
 	}
 	reason := fmt.Sprintf("line %d: the set-up failed: %s waited for %s, but %s", st.Line, st.ClientName(), t.describe(st), p.instead(w))
 	return record.Outcome{Verdict: record.Inconclusive, Reason: t.shown(p, reason)}

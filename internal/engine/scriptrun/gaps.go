@@ -46,7 +46,7 @@ func (t *test) brokenPremise(p *played) (record.Outcome, bool) {
 			continue
 		}
 		if l, lacks := t.lackBy(math.MaxInt); lacks {
-			return l.outcome(), true
+			return l.excuse().Outcome(), true
 		}
 		return record.Outcome{Verdict: record.Inconclusive, Reason: fmt.Sprintf("line %d: %s", g.line, g.why)}, true
 	}

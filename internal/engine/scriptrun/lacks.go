@@ -24,8 +24,9 @@ type lack struct {
 	verdict record.Verdict // of what the lack may explain
 }
 
-func (l lack) outcome() record.Outcome {
-	return record.Outcome{Verdict: l.verdict, Reason: fmt.Sprintf("line %d: %s", l.line, l.why)}
+// excuse returns the tag of a violation that the lack may explain.
+func (l lack) excuse() record.Excuse {
+	return record.Excuse{Rule: record.MissingFeature, Verdict: l.verdict, Why: fmt.Sprintf("line %d: %s", l.line, l.why)}
 }
 
 // features returns the optional features that a packet uses.

@@ -28,6 +28,8 @@ type played struct {
 	slowest time.Duration
 	// end is the place from which the player drops the connections that are left.
 	end transcript.Place
+	// obstacle is set if the broker has failed the control round trip after the play.
+	obstacle record.Obstacle
 }
 
 func (t *test) options() replay.Options {

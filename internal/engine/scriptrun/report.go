@@ -46,6 +46,7 @@ func (t *test) report(plays []*played) {
 // the specification is the first.
 func (t *test) gradePlays(plays []*played) (found []violation, checks []record.Attempt) {
 	rules := t.grade(t.ruleAttempts(plays))
+	t.addExcused(plays, rules.Excused)
 	found = t.ruleViolations(plays, rules)
 	checks = append(checks, rules.Attempts[0])
 	for _, step := range t.failedAssertions(plays) {
@@ -57,6 +58,26 @@ func (t *test) gradePlays(plays []*played) (found []violation, checks []record.A
 		}
 	}
 	return found, checks
+}
+
+// addExcused adds what the grader has excused to the result, unless an earlier round has.
+func (t *test) addExcused(plays []*played, list []grade.Excused) {
+	for _, e := range list {
+		same := func(other reports.Excused) bool {
+			return other.Statement == e.Statement && other.Cause == e.Cause && other.Rule == string(e.Rule)
+		}
+		if slices.ContainsFunc(t.result.Excused, same) {
+			continue
+		}
+		for _, p := range plays {
+			e.Observed = t.shown(p, e.Observed)
+			e.Why = t.shown(p, e.Why)
+		}
+		t.result.Excused = append(t.result.Excused, reports.Excused{
+			Statement: e.Statement, Cause: e.Cause, Rule: string(e.Rule), Reason: e.Why, Observed: e.Observed,
+			Checks: []string{t.file.Name}, Times: 1,
+		})
+	}
 }
 
 // A miss identifies a missing packet across the rounds of Options.Times.
@@ -97,6 +118,9 @@ func (t *test) worsen(to record.Verdict, reason string) {
 // undecided says why an attempt has a verdict that is no violation.
 func undecided(a record.Attempt, verdict record.Verdict) string {
 	for _, o := range a.Outcomes {
+		if o.Excuse.Given() {
+			o = o.Excuse.Outcome()
+		}
 		if o.Verdict == verdict {
 			return o.Reason
 		}
@@ -132,7 +156,7 @@ func (t *test) ruleViolations(plays []*played, graded grade.Result) (list []viol
 
 func (t *test) assertionViolation(p *played, step int, a record.Attempt, verdict record.Verdict) violation {
 	st := t.file.Script[step]
-	v := violation{Outcome: a.Outcomes[0], play: p, line: st.Line, deadline: hasDeadline(st)}
+	v := violation{Outcome: a.Violations()[0], play: p, line: st.Line, deadline: hasDeadline(st)}
 	if v.Verdict = verdict; len(a.Confirmations) > 0 {
 		v.confirmation = a.Confirmations[0]
 	}
@@ -247,10 +271,20 @@ var incidentTitles = map[supervisor.State]string{
 	supervisor.NotRouting: "The broker stops delivering messages",
 }
 
-// reportIncident sets the result of a play after which the broker has failed the control round trip.
-func (t *test) reportIncident(p *played, fault *supervisor.Fault) {
+// reportIncident adds a round after whose last play the broker has failed the control round trip. The violations that
+// a packet proves still count.
+func (t *test) reportIncident(plays []*played, fault *supervisor.Fault) {
+	p := plays[len(plays)-1]
+	p.obstacle = record.BrokerDied
 	if fault.Full() {
-		t.result.Verdict, t.result.Reason = reports.Inconclusive, "after the script the broker rejects a new client: "+t.hide(fault.Seen)
+		p.obstacle = record.BrokerFull
+	}
+	found, _ := t.gradePlays(plays)
+	for _, v := range found {
+		t.addFault(v)
+	}
+	if fault.Full() {
+		t.worsen(record.Inconclusive, "after the script the broker rejects a new client: "+t.hide(fault.Seen))
 		return
 	}
 	v := violation{play: p, line: p.Script[max(0, len(p.Log.Began)-1)].Line, key: "stops-serving", title: incidentTitles[fault.State]}

@@ -61,6 +61,7 @@ type Options struct {
 type Result struct {
 	reports.Script
 	Faults    []reports.Fault
+	Excused   []reports.Excused
 	Leftovers []record.Leftover
 	// BrokerGone tells that the broker stopped serving during the script.
 	BrokerGone bool
@@ -144,7 +145,7 @@ func (t *test) round(ctx context.Context) error {
 		case p.Log.Truncated:
 			return ErrConnections
 		case fault != nil:
-			t.reportIncident(p, fault)
+			t.reportIncident(plays, fault)
 			return nil
 		case len(plays) == 1:
 			t.lacks = append(t.lacks, t.deniedTopics(ctx, p)...)

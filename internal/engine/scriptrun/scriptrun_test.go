@@ -77,6 +77,9 @@ func told(r scriptrun.Result) string {
 	for _, remark := range r.NotJudged {
 		text += fmt.Sprintf("\n%d: %s", remark.Line, remark.Text)
 	}
+	for _, e := range r.Excused {
+		text += fmt.Sprintf("\nexcused: %s by %s", e.Cause, e.Rule)
+	}
 	for _, f := range r.Faults {
 		text += fmt.Sprintf("\n%s %s: %s; %v", f.Statement, f.Title, f.Observed, f.Facts)
 	}
@@ -205,6 +208,14 @@ func TestVerdicts(t *testing.T) {
 		"a packet that is not sent": {
 			setting{}, delivered + "pub > bytes c1 00\npub must close\npub > PINGREQ",
 			reports.Pass, 0, "9: pub had no connection",
+		},
+		"an assertion on a denied topic is excused": {
+			setting{policy: "topic-access=mqttcheck"}, delivered + "sub must PUBLISH",
+			reports.Inconclusive, 0, "excused: assertion by missing-feature",
+		},
+		"a wrong packet counts although the broker dies": {
+			setting{defect: "dup-always"}, delivered + "sub < PUBLISH\nrestart",
+			reports.Fail, 3, "v5/MQTT-3.3.1-3",
 		},
 		"a broker that dies": {
 			setting{}, delivered + "restart",

@@ -33,7 +33,7 @@ func (r *run) privacy() *wire.Trace { return wire.NewPrivateTrace(r.Target.Priva
 
 func (r *run) result(info reports.RunInfo, end ending, line timeline, leftovers []reports.Leftover) reports.Result {
 	s, private := r.survey(), r.privacy()
-	faults := r.findings(info.Strict)
+	faults, excused := r.findings(info.Strict)
 	info.Duration, info.Interrupted = time.Since(info.Started), end.interrupted
 	switch {
 	case end.interrupted:
@@ -57,6 +57,7 @@ func (r *run) result(info reports.RunInfo, end ending, line timeline, leftovers 
 	}
 	c.Notes = append(c.Notes, r.untried()...)
 	result := reports.BuildCampaign(info, c, faults)
+	result.Excused = excused
 	for i, f := range result.Findings {
 		if titles[f.ID] != "" { // the hint of a run goes by one trace, in which a resumed Session may be chance
 			result.Findings[i].Hint = r.hint(f)
@@ -210,14 +211,17 @@ func (r *run) outputAround(trace []ledger.Event) (output string) {
 	return output
 }
 
-func (r *run) findings(strict bool) (list []reports.Fault) {
+func (r *run) findings(strict bool) (list []reports.Fault, excused []reports.Excused) {
 	slices.SortFunc(r.violations, func(a, b *ledger.Violation) int {
 		return cmp.Or(cmp.Compare(a.Cause, b.Cause), clearestFirst(a, b))
 	})
 	reorders := slices.ContainsFunc(r.violations, func(v *ledger.Violation) bool { return v.Cause == causes.OutOfOrder })
 	for _, v := range r.violations {
 		if reorders && v.Cause == causes.RetransmittedOutOfOrder {
-			r.note("Retransmissions were out of order too (%s), probably because their first attempts were.", v.Statement)
+			excused = append(excused, reports.Excused{
+				Statement: v.Statement, Cause: v.Cause, Rule: string(grade.CommonCause), Times: 1,
+				Reason: "the first attempts of the messages were probably out of order too",
+			})
 			continue
 		}
 		private := r.privacy()
@@ -237,7 +241,7 @@ func (r *run) findings(strict bool) (list []reports.Fault) {
 		f.Facts = r.frequency(v)
 		list = append(list, f)
 	}
-	return list
+	return list, excused
 }
 
 // frequency says how often a cause was seen in both versions, and beside which faults.

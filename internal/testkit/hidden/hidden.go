@@ -10,7 +10,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/reports"
 )
 
-// In returns a line for each violation or outage of a record that the result hides.
+// In returns a line for each violation, outage, exit or other breakdown in a record that the result hides.
 func In(run record.Run, result reports.Result) []string {
 	s := search{result: result, shown: map[string]bool{}}
 	for _, f := range result.Findings {
@@ -45,6 +45,12 @@ type search struct {
 }
 
 func (s *search) attempt(a record.Attempt) {
+	if a.Exit != nil && !s.hasFinding(a.Exit.Kind, a.ID) && !s.excusedExit(a.ID) {
+		s.report("the client exited in %s (%s)", a.ID, a.Exit.Status)
+	}
+	if a.Breakdown != nil && !s.hasFinding(a.Breakdown.Kind, a.ID) {
+		s.report("%s has seen that %s", a.ID, a.Breakdown.Observed)
+	}
 	for _, v := range a.Validation.Malformed {
 		s.violation(a.ID, record.Outcome{Statement: v.Key})
 	}
@@ -73,6 +79,19 @@ func (s *search) violation(seenIn string, o record.Outcome) {
 func (s *search) excused(statement, cause string) bool {
 	return slices.ContainsFunc(s.result.Excused, func(e reports.Excused) bool {
 		return e.Statement == statement && (cause == "" || e.Cause == cause) && e.Rule != "" && e.Reason != ""
+	})
+}
+
+func (s *search) hasFinding(kind record.BreakdownKind, check string) bool {
+	return slices.ContainsFunc(s.result.Findings, func(f reports.Finding) bool {
+		return f.Kind == string(kind) && slices.Contains(f.Checks, check)
+	})
+}
+
+func (s *search) excusedExit(check string) bool {
+	return slices.ContainsFunc(s.result.Excused, func(e reports.Excused) bool {
+		listed := slices.Contains(e.Checks, check) || e.Times > len(e.Checks)
+		return e.Cause == "exited" && listed && e.Rule != "" && e.Reason != ""
 	})
 }
 
