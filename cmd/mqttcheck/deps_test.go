@@ -97,7 +97,8 @@ var arrows = map[string][]string{
 	"internal/engine/reduce":    {"fuzz/play", "fuzz/script", "fuzz/shrink", "internal/base/network", "internal/base/waitlock", "internal/engine/replay", "internal/mqtt/...", "internal/permit", "internal/verdict/...", "reports", "specs/judge", "specs/probe", "specs/wire"},
 	"internal/engine/scriptrun": {"internal/engine/supervisor", "fuzz/finding", "fuzz/play", "fuzz/script", "internal/base/words", "internal/engine/control", "internal/engine/replay", "internal/mqtt/...", "internal/permit", "internal/verdict/...", "reports", "specs/judge", "specs/normative", "specs/probe", "specs/wire"},
 	"internal/engine/catalog":   {"internal/base/nearest", "internal/mqtt/protocol", "internal/engine/scheduler", "internal/base/target", "specs", "specs/checkid", "specs/normative", "specs/probe"},
-	"internal/engine/scheduler": {"internal/engine/incident", "internal/engine/testserver", "specs/client", "internal/verdict/evidence", "internal/mqtt/hazard", "internal/engine/supervisor", "internal/base/quota", "internal/base/network", "internal/base/waitlock", "internal/permit", "internal/engine/control", "internal/proc", "internal/mqtt/protocol", "internal/base/label", "internal/verdict/grade", "internal/verdict/record", "internal/verdict/specreport", "reports", "specs", "specs/checkid", "specs/normative", "specs/probe", "specs/wire", "github.com/onsi/ginkgo/v2/..."},
+	"internal/engine/scheduler": {"internal/base/label", "internal/base/network", "internal/engine/child", "internal/engine/incident", "internal/engine/supervisor", "internal/engine/testserver", "internal/mqtt/hazard", "internal/permit", "internal/proc", "internal/verdict/evidence", "internal/verdict/grade", "internal/verdict/record", "reports", "specs", "specs/probe", "specs/wire"},
+	"internal/engine/child":     {"internal/base/network", "internal/base/quota", "internal/base/waitlock", "internal/engine/testserver", "internal/mqtt/hazard", "internal/mqtt/protocol", "internal/permit", "internal/proc", "internal/verdict/evidence", "internal/verdict/record", "internal/verdict/specreport", "specs", "specs/client", "specs/probe", "github.com/onsi/ginkgo/v2/..."},
 	"internal/engine/preflight": {"internal/engine/supervisor", "internal/verdict/evidence", "specs/checkid", "internal/mqtt/peer", "internal/verdict/profile", "internal/base/words", "internal/verdict/record", "internal/base/waitlock", "internal/guard", "internal/permit", "internal/base/setup", "internal/proc", "internal/base/sockerr", "internal/mqtt/protocol", "internal/base/target", "reports", "specs/judge", "specs/probe", "specs/wire"},
 	"internal/engine/control":   {"internal/engine/supervisor", "internal/mqtt/peer", "internal/base/sockerr", "internal/mqtt/protocol", "specs/probe", "specs/wire"},
 	"internal/base/capture":     {"github.com/gopacket/gopacket/..."},
@@ -147,10 +148,10 @@ var arrows = map[string][]string{
 
 // once are imports that a package keeps in one of its files.
 var once = map[string][]string{
-	"internal/engine/scheduler": {"github.com/onsi/ginkgo/v2/..."},
-	"specs/wire":                {"github.com/gobwas/ws/..."},
-	"reports":                   {"github.com/onsi/ginkgo/v2/types"},
-	"reference/store":           {"go.etcd.io/bbolt/..."},
+	"internal/engine/child": {"github.com/onsi/ginkgo/v2/..."},
+	"specs/wire":            {"github.com/gobwas/ws/..."},
+	"reports":               {"github.com/onsi/ginkgo/v2/types"},
+	"reference/store":       {"go.etcd.io/bbolt/..."},
 }
 
 // banned are packages of the standard library that some packages may not

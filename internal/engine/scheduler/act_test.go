@@ -5,12 +5,15 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"os/exec"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/engine/child"
+	"github.com/mqttcheck/mqttcheck/internal/proc"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
@@ -50,15 +53,15 @@ func TestMain(m *testing.M) {
 //	holds FILE       makes FILE until it is interrupted
 func act(stdin io.Reader, stdout io.Writer, killed <-chan struct{}) {
 	ended := make(chan struct{})
-	fmt.Fprint(stdout, "what another package prints", ready)
+	fmt.Fprint(stdout, "what another package prints", child.Ready)
 	out := json.NewEncoder(stdout)
-	orders := make(chan order, 1)
+	orders := make(chan child.Order, 1)
 	var enough atomic.Bool
 	go func() {
 		defer close(orders)
 		defer close(ended)
 		for in := json.NewDecoder(stdin); ; {
-			var o order
+			var o child.Order
 			if in.Decode(&o) != nil {
 				return
 			}
@@ -73,7 +76,7 @@ func act(stdin io.Reader, stdout io.Writer, killed <-chan struct{}) {
 			if enough.Load() {
 				break
 			}
-			_ = out.Encode(line{Start: name})
+			_ = out.Encode(child.Line{Start: name})
 			what, argument, _ := strings.Cut(strings.Fields(name)[3], ":")
 			r := record.Attempt{Check: listedActor(name)}
 			time.Sleep(time.Millisecond) // so that checks begin at different times
@@ -126,12 +129,12 @@ func act(stdin io.Reader, stdout io.Writer, killed <-chan struct{}) {
 			case "sees":
 				r.Waits = record.Waits{Seen: map[string]bool{argument: true}}
 			}
-			_ = out.Encode(line{End: name, Attempt: &r})
+			_ = out.Encode(child.Line{End: name, Attempt: &r})
 			if r.Interrupted {
 				return
 			}
 		}
-		_ = out.Encode(line{Done: true})
+		_ = out.Encode(child.Line{Done: true})
 	}
 }
 
@@ -206,12 +209,14 @@ func listedActor(name string) record.Check {
 }
 
 // asProcess starts an actor in a process of its own, for the tests that are about processes.
-func asProcess(stderr io.Writer) (handle, io.WriteCloser, io.Reader, error) {
-	return startProcess(actArg, stderr)
+func asProcess() (*child.Child, error) {
+	cmd := exec.Command(os.Args[0], actArg)
+	proc.OwnGroup(cmd)
+	return child.StartCommand(cmd)
 }
 
 // asGoroutine starts an actor for a test in virtual time.
-func asGoroutine(io.Writer) (handle, io.WriteCloser, io.Reader, error) {
+func asGoroutine() (*child.Child, error) {
 	stdin, orders := io.Pipe()
 	lines, stdout := io.Pipe()
 	killed, ended := make(chan struct{}), make(chan struct{})
@@ -225,17 +230,9 @@ func asGoroutine(io.Writer) (handle, io.WriteCloser, io.Reader, error) {
 		_ = lines.Close()
 		close(killed)
 	})
-	return actor{stop, ended}, orders, lines, nil
-}
-
-type actor struct {
-	stop  func()
-	ended <-chan struct{}
-}
-
-func (a actor) kill() { a.stop() }
-
-func (a actor) wait() error {
-	<-a.ended
-	return nil
+	wait := func() error {
+		<-ended
+		return nil
+	}
+	return &child.Child{Stdin: orders, Stdout: lines, Kill: stop, Wait: wait}, nil
 }

@@ -15,12 +15,13 @@ type attempt struct {
 	// exchanges are kept until the broker is known to have survived them.
 	exchanges []hazard.Exchange
 
-	kind     kind
-	dealt    time.Time // when its batch went to the child
-	began    time.Time
-	unseen   map[string]bool // what its batch was told
-	shared   bool            // other checks ran meanwhile
-	strained bool            // the broker was slow or full meanwhile
+	kind        kind
+	dealt       time.Time // when its batch went to the child
+	began       time.Time
+	unseen      map[string]bool // what its batch was told
+	shared      bool            // other checks ran meanwhile
+	strained    bool            // the broker was slow or full meanwhile
+	interrupted bool            // it may have been restarted meanwhile
 }
 
 // attemptOf returns the attempt that a child has reported.

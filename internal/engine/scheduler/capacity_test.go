@@ -1,23 +1,22 @@
 package scheduler
 
 import (
-	"io"
 	"slices"
 	"strings"
 	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/mqttcheck/mqttcheck/internal/engine/child"
 )
 
 func TestFewerChecksRunWhileTheBrokerIsSlow(t *testing.T) {
-	c := &coordinator{Options: Options{Progress: &recorder{}}}
-	c.Target.Timeout = actTimeout
-	c.queues = newQueues(nil, c.room(), false, 1)
+	c := prepared(0)
 	slotsAfter := func(lag time.Duration, times int) int {
 		for range times {
 			c.queues.running[plain] = c.queues.slots()
-			c.adapt(lag)
+			c.capacity.adapt(lag)
 		}
 		return c.queues.slots()
 	}
@@ -34,8 +33,7 @@ func TestFewerChecksRunWhileTheBrokerIsSlow(t *testing.T) {
 }
 
 func TestAFullBrokerHalvesTheChecksOnceForEachCrowd(t *testing.T) {
-	c := &coordinator{Options: Options{Progress: &recorder{}}, workers: map[*worker]bool{}}
-	c.queues = newQueues(nil, c.room(), false, 1)
+	c := prepared(0)
 	crowd := func(n int) {
 		clear(c.workers)
 		for range n {
@@ -45,13 +43,13 @@ func TestAFullBrokerHalvesTheChecksOnceForEachCrowd(t *testing.T) {
 	before := time.Now().Add(-time.Second)
 
 	crowd(16)
-	c.throttle(before)
+	c.capacity.throttle(before)
 	crowd(8)
-	c.throttle(before)
+	c.capacity.throttle(before)
 	if c.queues.room != 8 {
 		t.Errorf("room for %d after two refusals in one crowd of 16, want 8", c.queues.room)
 	}
-	c.throttle(time.Now().Add(time.Second))
+	c.capacity.throttle(time.Now().Add(time.Second))
 	if c.queues.room != 4 {
 		t.Errorf("room for %d after a refusal among 8, want 4", c.queues.room)
 	}
@@ -61,12 +59,12 @@ func TestARunGoesOnWithTheProcessesThatItCanStart(t *testing.T) {
 	for _, most := range []int{0, 1} {
 		synctest.Test(t, func(t *testing.T) {
 			c, refusals := &coordinator{}, 0
-			c.startChild = func(stderr io.Writer) (handle, io.WriteCloser, io.Reader, error) {
+			c.startChild = func() (*child.Child, error) {
 				if len(c.workers) >= most {
 					refusals++
-					return nil, nil, nil, syscall.EAGAIN
+					return nil, syscall.EAGAIN
 				}
-				return asGoroutine(stderr)
+				return asGoroutine()
 			}
 
 			got := conduct(t.Context(), t, c, 8, actors(slices.Repeat([]string{"passes"}, 200)...))
@@ -81,11 +79,10 @@ func TestARunGoesOnWithTheProcessesThatItCanStart(t *testing.T) {
 
 func TestOnlyARoundTripAfterARefusalShowsThatTheBrokerIsFull(t *testing.T) {
 	for began, full := range map[time.Duration]bool{-time.Hour: false, time.Hour: true} {
-		c := &coordinator{Options: Options{Progress: &recorder{}}}
-		c.queues = newQueues(nil, c.room(), false, 1)
-		c.throttle(time.Now())
-		c.confirmCapacity(time.Now().Add(began))
-		c.forgetRefusals()
+		c := prepared(0)
+		c.capacity.throttle(time.Now())
+		c.capacity.confirm(time.Now().Add(began))
+		c.capacity.forgetRefusals()
 		if c.capacity.crowded != full {
 			t.Errorf("a round trip %s after the refusal: the broker counts as full: %v", began, !full)
 		}

@@ -2,13 +2,12 @@ package scheduler
 
 import (
 	"cmp"
-	"encoding/json"
-	"fmt"
 	"slices"
 	"strings"
 	"sync"
 
 	"github.com/mqttcheck/mqttcheck/internal/base/label"
+	"github.com/mqttcheck/mqttcheck/internal/engine/child"
 	"github.com/mqttcheck/mqttcheck/internal/engine/testserver"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs"
@@ -59,33 +58,18 @@ func ClientChecks() ([]Check, error) {
 }
 
 var (
-	listed          = sync.OnceValues(func() ([]Check, error) { return list(listArg) })
-	listedForClient = sync.OnceValues(func() ([]Check, error) { return list(listClientArg) })
+	listed          = sync.OnceValues(func() ([]Check, error) { return list(child.Broker) })
+	listedForClient = sync.OnceValues(func() ([]Check, error) { return list(child.Client) })
 )
 
-func list(arg string) ([]Check, error) {
-	cmd, err := childCommand(arg)
+func list(subject child.Subject) ([]Check, error) {
+	previews, err := child.List(subject)
 	if err != nil {
 		return nil, err
 	}
-	log := &tail{}
-	cmd.Stderr = log
-	out, err := cmd.Output()
-	if cmd.Process == nil {
-		return nil, fmt.Errorf("cannot list the checks (%w): %s", err, moreProcesses)
-	}
-	var previews []listing
-	if err == nil {
-		// The program's own packages may have printed before the child began.
-		_, text, _ := strings.Cut(string(out), ready)
-		err = json.Unmarshal([]byte(text), &previews)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("cannot list the checks: %w %s", err, log)
-	}
 	all := make([]Check, len(previews))
 	for i, p := range previews {
-		all[i] = p.check()
+		all[i] = checkFrom(p)
 	}
 	// Ginkgo shuffles the root containers.
 	slices.SortStableFunc(all, func(x, y Check) int { return strings.Compare(x.Version, y.Version) })
@@ -95,15 +79,7 @@ func list(arg string) ([]Check, error) {
 	return all, nil
 }
 
-// listing is a check as the child that lists them sends it.
-type listing struct {
-	record.Check
-	FullText string   `json:"fullText"`
-	Labels   []string `json:"labels"`
-	Serial   bool     `json:"serial,omitempty"`
-}
-
-func (l listing) check() Check {
+func checkFrom(l child.Listing) Check {
 	has := func(labels ...string) bool { return slices.Contains(l.Labels, labels[0]) }
 	c := Check{
 		ID: l.ID, Name: l.FullText, Keys: slices.Concat(l.Cites, l.Watches), Source: l.Source, Needs: specs.NeedsOf(l.Labels), listed: l.Check,

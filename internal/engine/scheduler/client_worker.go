@@ -4,10 +4,9 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"io"
 	"time"
 
-	"github.com/mqttcheck/mqttcheck/internal/base/network"
+	"github.com/mqttcheck/mqttcheck/internal/engine/child"
 	"github.com/mqttcheck/mqttcheck/internal/engine/testserver"
 	"github.com/mqttcheck/mqttcheck/internal/proc"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
@@ -22,16 +21,13 @@ type clientWorker struct {
 	program int // the process group of the running client, or 0
 }
 
-func (w *clientWorker) start() (err error) {
-	child := &worker{log: &tail{}}
-	var stdout io.Reader
-	if w.Network != network.System {
-		child.child, child.stdin, stdout = startGoroutine(w.Network, w.Start)
-	} else if child.child, child.stdin, stdout, err = startProcess(runClientArg, child.log); err != nil {
-		return fmt.Errorf("%w: %s", err, moreProcesses)
+func (w *clientWorker) start() error {
+	started, err := startChild(child.Client, w.Network, w.Start)
+	if err != nil {
+		return fmt.Errorf("%w: %s", err, child.MoreProcesses)
 	}
-	w.child, w.events = child, make(chan event)
-	go child.read(stdout, w.events)
+	w.events = make(chan event)
+	w.child = newWorker(started, w.events)
 	return nil
 }
 
@@ -55,9 +51,8 @@ func (w *clientWorker) play(
 			return failed(err.Error())
 		}
 	}
-	w.child.send(order{Batch: &batch{Client: &t, Version: c.Version, Names: []string{c.Name}}})
-	stdin := w.child.stdin
-	defer context.AfterFunc(ctx, func() { _ = stdin.Close() })() // which interrupts the check
+	w.child.Send(child.Order{Batch: &child.Batch{Client: &t, Version: c.Version, Names: []string{c.Name}}})
+	defer context.AfterFunc(ctx, w.child.Finish)() // which interrupts the check
 	for reported := false; ; {
 		e := w.next(ctx)
 		switch l := e.line; {
@@ -92,12 +87,12 @@ func (w *clientWorker) next(ctx context.Context) event {
 			}
 			return e
 		case <-ended:
-			ended, overdue = nil, time.After(clientGrace)
+			ended, overdue = nil, time.After(child.ClientGrace)
 		case <-overdue:
-			w.child.kill()
+			w.child.Kill()
 		case <-abort:
 			abort = nil
-			w.child.kill()
+			w.child.Kill()
 		}
 	}
 }
@@ -105,7 +100,7 @@ func (w *clientWorker) next(ctx context.Context) event {
 // stop ends the child, and waits for it.
 func (w *clientWorker) stop(ctx context.Context) {
 	if w.child != nil {
-		_ = w.child.stdin.Close() // it may be closed already
+		w.child.Finish()
 	}
 	for w.child != nil {
 		w.next(ctx)

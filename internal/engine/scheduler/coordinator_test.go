@@ -99,7 +99,7 @@ func TestDeathOfAChildCostsOnlyTheCulprit_Integration(t *testing.T) {
 	if got := obstacles(c, "#1"); !slices.Contains(got, record.ChildFailed) {
 		t.Errorf("the void attempts of the check that dies have %q", got)
 	}
-	if reason := c.results[checks[1].Name].facts.Why; !strings.Contains(reason, "exit status 7") || !strings.Contains(reason, "last words") {
+	if reason := c.ledger.results[checks[1].Name].facts.Why; !strings.Contains(reason, "exit status 7") || !strings.Contains(reason, "last words") {
 		t.Errorf("the reason does not say how the process ended: %q", reason)
 	}
 }
@@ -231,10 +231,17 @@ func TestABatchThatTakesLongIsTakenBack(t *testing.T) {
 }
 
 func TestAnOverdueBatchIsAskedBack(t *testing.T) {
-	c := &coordinator{queues: newQueues(actors("passes"), 1, false, 1)}
-	c.Investigator = investigating(nil)
+	c := prepared(1, actors("passes")...)
 	w := &worker{began: time.Now()}
 	if c.tooLong(w, w.began.Add(batchAim)) || !c.tooLong(w, w.began.Add(4*batchAim)) {
 		t.Errorf("a batch is to be taken back after three times %s, and not before", batchAim)
 	}
+}
+
+// prepared returns a coordinator that has not begun its checks.
+func prepared(procs int, checks ...Check) *coordinator {
+	c := &coordinator{Options: Options{Procs: procs, Progress: &recorder{}, Investigator: investigating(nil)}}
+	c.Target.Timeout = actTimeout
+	c.prepare(checks)
+	return c
 }

@@ -24,35 +24,35 @@ type timetable struct {
 	// From windDown on, no ordinary check or scenario begins. The rest of the time is for confirming
 	// what they have found, and for the last checks.
 	windDown time.Time
+	deadline time.Time
 	// omitted tells that some work was left out for that.
 	omitted bool
 }
 
 func newTimetable(now, deadline time.Time) timetable {
 	all := deadline.Sub(now)
-	return timetable{spread: now.Add(all / 3), windDown: now.Add(all / 5 * 4)}
+	return timetable{spread: now.Add(all / 3), windDown: now.Add(all / 5 * 4), deadline: deadline}
 }
 
-// keepTime applies the timetable to the queues.
-func (c *coordinator) keepTime(now time.Time) {
-	d := c.queues
-	d.allFamilies = now.After(c.timetable.spread)
-	if now.Before(c.timetable.windDown) {
+// apply takes the work out of the queues for which no time is left.
+func (t *timetable) apply(now time.Time, d *queues, again *repeats) {
+	d.allFamilies = now.After(t.spread)
+	if now.Before(t.windDown) {
 		return
 	}
 	queued := d.left(plain, timing, family, postponed, lone, second, last)
 	for _, k := range []kind{plain, timing, family, postponed, lone} {
 		delete(d.waiting, k)
 	}
-	c.dropOptional()
-	c.timetable.omitted = c.timetable.omitted || d.left(second, last) < queued
+	again.dropOptional()
+	t.omitted = t.omitted || d.left(second, last) < queued
 }
 
 // scenarioTime is for how long a family spec that begins now may begin scenarios.
-func (c *coordinator) scenarioTime(k kind, now time.Time) time.Duration {
-	left := c.timetable.windDown.Sub(now)
+func (t *timetable) scenarioTime(k kind, now time.Time) time.Duration {
+	left := t.windDown.Sub(now)
 	if !k.ordinary() {
-		left = max(left, c.Deadline.Sub(now)/2)
+		left = max(left, t.deadline.Sub(now)/2)
 	}
 	return max(left, time.Millisecond) // zero would be the default
 }

@@ -24,7 +24,7 @@ func TestAScenarioIsConfirmedLikeACheck(t *testing.T) {
 			if want := []string{"plays:" + what + " #0: pass", want, "b: fail"}; !slices.Equal(got, want) {
 				t.Errorf("got %q, want %q", got, want)
 			}
-			if a, b := c.results["v311/journey/x/a"], c.results["v311/journey/x/b"]; !a.repeated || b.repeated {
+			if a, b := c.ledger.results["v311/journey/x/a"], c.ledger.results["v311/journey/x/b"]; !a.repeated || b.repeated {
 				t.Errorf("%s: second runs of the absence %v, and of what a packet proves %v", what, a.repeated, b.repeated)
 			}
 		}
@@ -77,13 +77,13 @@ func TestFamiliesShareTheBroker(t *testing.T) {
 		full, far bool
 		most      int
 	}{{most: mostScenarios}, {far: true, most: farScenarios * mostScenarios}, {procs: 1, most: 1}, {procs: 16, far: true, most: 16}, {procs: 16, full: true, most: 8}} {
-		c := &coordinator{Options: Options{Procs: tc.procs}, capacity: capacity{crowded: tc.full}}
-		c.queues = newQueues(slices.Repeat([]Check{familyOf("lacks")}, 20), c.room(), false, 1)
+		c := prepared(tc.procs, slices.Repeat([]Check{familyOf("lacks")}, 20)...)
+		c.capacity.crowded = tc.full
 		c.queues.far, c.queues.running[family] = tc.far, 1
 
-		first := c.quota(&worker{kind: family})
+		first := c.capacity.quota(&worker{kind: family})
 		c.queues.take(family, 20)
-		last := c.quota(&worker{kind: family})
+		last := c.capacity.quota(&worker{kind: family})
 
 		if first*c.queues.familySlots() != tc.most || last != tc.most {
 			t.Errorf("%+v: the first family plays %d scenarios at a time, and the last %d", tc, first, last)
@@ -99,14 +99,13 @@ func TestSecondRunsWaitForAFamilyThatKeepsTheBrokerBusy(t *testing.T) {
 		quiet bool
 	}{{family, time.Minute, false}, {timing, actTimeout, false}, {timing, time.Minute, true}} {
 		began := now.Add(-tc.since)
-		c := &coordinator{queues: newQueues(nil, MaxProcs, false, 1)}
-		c.Target.Timeout = actTimeout
-		c.workers = map[*worker]bool{{busy: true, kind: tc.kind, plays: time.Hour, began: began, heard: began}: true}
+		c := prepared(0)
+		c.workers[&worker{busy: true, kind: tc.kind, plays: time.Hour, began: began, heard: began}] = true
 
-		if got := c.quiet(now); got != tc.quiet {
+		if got := c.turns.quiet(now); got != tc.quiet {
 			t.Errorf("%+v: second runs begin: %v", tc, got)
 		}
-		if !c.precedes(Check{Serial: true}, now) {
+		if !c.turns.precedes(Check{Serial: true}, now) {
 			t.Errorf("%+v: a last check begins", tc)
 		}
 	}

@@ -41,7 +41,7 @@ func investigating(roundTrip func() *supervisor.Fault) *incident.Investigator {
 
 // obstacles returns those of the void attempts of a check.
 func obstacles(c *coordinator, id string) (list []record.Obstacle) {
-	for _, a := range c.recorded.Attempts {
+	for _, a := range c.ledger.recorded.Attempts {
 		if a.ID == id && a.Void {
 			list = append(list, a.Obstacle)
 		}
@@ -185,6 +185,7 @@ func TestAFaultThatDoesNotRecurIsRecordedAndExcused(t *testing.T) {
 					return nil
 				}
 				struck = true
+				time.Sleep(time.Millisecond) // the batch has ended by then, so its clients do not explain a refusal
 				return &supervisor.Fault{State: state}
 			})
 

@@ -38,47 +38,50 @@ const (
 func (in *interim) note(r *result) {
 	culprit := r.facts.Obstacle == record.BrokerDied || r.facts.Obstacle == record.BrokerStalled
 	if culprit || len(r.facts.Violations())+len(r.facts.Validation.Malformed) > 0 {
-		in.violating[r.ID], in.unsettled[r.Name], in.found = true, true, true
+		in.violating[r.ID] = true
+		in.unsettled[r.Name] = true
+		in.found = true
 	}
 }
 
 // settled tells whether the violations of a check will hold. While ordinary checks run, the broker may
 // yet turn out to be full, and a general violation to be the consequence of another.
-func (c *coordinator) settled(r *result, quiet bool) bool {
+func (l *ledger) settled(r *result, quiet bool) bool {
 	unexplained := slices.ContainsFunc(r.facts.Violations(), func(o record.Outcome) bool { return o.General && o.FollowsFrom == "" })
-	return !r.pending && len(c.log.Open(r.ID)) == 0 && !c.limited(r) && (quiet || !r.facts.Waits.NoRoom && !unexplained)
+	return !r.pending && len(l.log.Open(r.ID)) == 0 && !l.capacity.limited(r) && (quiet || !r.facts.Waits.NoRoom && !unexplained)
 }
 
-// reportInterim calls Options.Interim if there is news, and ends the run if that says so.
-func (c *coordinator) reportInterim(now time.Time) {
-	in := &c.interim
-	if c.Interim == nil || c.stop != "" || c.purpose != regular || now.Before(in.next) {
-		return
+// announce calls Options.Interim if there is news, and tells whether the news fails the run.
+func (l *ledger) announce(now time.Time, quiet bool) (failed bool) {
+	in := &l.interim
+	if l.Interim == nil || l.purpose != regular || now.Before(in.next) {
+		return false
 	}
-	news, quiet := in.found, c.quiet(now)
+	news := in.found
 	in.found = false
 	for name := range in.unsettled {
-		if r := c.results[name]; c.settled(r, quiet) {
+		if r := l.results[name]; l.settled(r, quiet) {
 			delete(in.unsettled, name)
-			in.settled[r.ID], news = true, true
+			in.settled[r.ID] = true
+			news = true
 		}
 	}
 	if !news {
-		return
+		return false
 	}
 	found := Interim{Settled: maps.Clone(in.settled)}
-	found.Record.Timeout = c.recorded.Timeout
-	found.Incidents = c.Investigator.Incidents()
-	for _, a := range c.recorded.Attempts {
+	found.Record.Timeout = l.recorded.Timeout
+	found.Incidents = l.Investigator.Incidents()
+	for _, a := range l.recorded.Attempts {
 		if in.violating[a.ID] {
 			found.Record.Attempts = append(found.Record.Attempts, a)
 		}
 	}
 	share := time.Duration(interimShare)
-	if failed := c.Interim(found); failed && c.FailFast {
-		c.end(StopFailFast)
-	} else if failed {
+	failed = l.Interim(found)
+	if failed {
 		share = interimShareIfFails
 	}
 	in.next = now.Add(share * time.Since(now))
+	return failed
 }

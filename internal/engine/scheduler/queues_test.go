@@ -203,14 +203,13 @@ func TestOnlyTheSecondRunOfAWarningLetsADisruptiveCheckBegin(t *testing.T) {
 	for verdict, waits := range map[record.Verdict]bool{"warn": false, "fail": true, "inconclusive": true} {
 		first := unreported(actors("lacks")[0])
 		first.facts.Outcomes = []record.Outcome{{Verdict: verdict, Absence: true}}
-		c := &coordinator{
-			results: map[string]*result{first.Name: {attempt: first, verdict: verdict}},
-			workers: map[*worker]bool{{busy: true, kind: second, current: first.Name, heard: now.Add(-time.Minute)}: true},
-		}
-		if got := c.precedes(Check{Disruptive: true}, now); got != waits {
+		c := prepared(0)
+		c.ledger.results[first.Name] = &result{attempt: first, verdict: verdict}
+		c.workers[&worker{busy: true, kind: second, current: first.Name, heard: now.Add(-time.Minute)}] = true
+		if got := c.turns.precedes(Check{Disruptive: true}, now); got != waits {
 			t.Errorf("a disruptive check waits for the second run of %s: %v", verdict, got)
 		}
-		if c.precedes(Check{Disruptive: true, Timing: true}, now) {
+		if c.turns.precedes(Check{Disruptive: true, Timing: true}, now) {
 			t.Errorf("a check that can only stall the broker waits for the second run of %s", verdict)
 		}
 	}

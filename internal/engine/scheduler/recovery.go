@@ -10,54 +10,6 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 )
 
-// isolation keeps the checks apart that were running during an outage, or that a full broker has rejected.
-type isolation struct {
-	level map[string]incident.Isolation
-	// voided are the checks that an outage has left without a verdict.
-	voided map[string]bool
-	// interrupted are the checks that have run again because the broker may have been restarted.
-	interrupted map[string]bool
-}
-
-func newIsolation() isolation {
-	return isolation{level: map[string]incident.Isolation{}, voided: map[string]bool{}, interrupted: map[string]bool{}}
-}
-
-func (i isolation) solitary(name string) bool { return i.level[name] >= incident.Solitary }
-
-func (i isolation) makeSolitary(name string) { i.level[name] = incident.Solitary }
-
-// raise isolates a check further after an outage, and returns its new queue.
-func (i isolation) raise(name string, k kind, least incident.Isolation) kind {
-	i.voided[name] = true
-	i.level[name] = max(i.level[name]+1, least)
-	if k == last {
-		i.makeSolitary(name)
-	}
-	if i.level[name] >= incident.Apart {
-		return last
-	}
-	return k
-}
-
-// suspect describes an attempt for package incident.
-func (i isolation) suspect(a attempt) incident.Suspect {
-	return incident.Suspect{
-		Name: a.Name, Facts: a.facts, Exchanges: a.exchanges, Began: a.began,
-		Family: a.Family, Timing: a.Timing, Last: a.kind == last, Shared: a.shared,
-		Isolated: i.solitary(a.Name) && i.voided[a.Name],
-	}
-}
-
-// purpose is why checks are running.
-type purpose int
-
-const (
-	regular    purpose = iota
-	retrial            // a suspect runs alone on a fresh broker, and gets its verdict if the broker survives
-	experiment         // checks that have their verdicts run only to see whether the broker survives them
-)
-
 // halted is the coordinator as an incident.Scheduler. No check is running when its methods are called,
 // except for End and Ended.
 type halted struct {
@@ -84,31 +36,31 @@ func (h halted) outage(ctx context.Context) *incident.Outage {
 	}
 	o := c.Investigator.Examine(ctx, fault, void)
 	if o.Failed() || o.Fault.State == supervisor.Dead {
-		c.forgetRefusals()
+		c.capacity.forgetRefusals()
 	}
 	if o.Course == incident.Recovered {
-		c.slowDown(min(len(void), c.queues.slots()))
+		c.capacity.slowDown(min(len(void), c.queues.slots()))
 	}
 	return o
 }
 
 func (h halted) attempt(s incident.Suspect) attempt {
-	return attempt{Check: h.c.checks[s.Name], facts: s.Facts, kind: h.kinds[s.Name], began: s.Began, shared: s.Shared}
+	return attempt{Check: h.c.ledger.checks[s.Name], facts: s.Facts, kind: h.kinds[s.Name], began: s.Began, shared: s.Shared}
 }
 
 func (h halted) SetAside(s incident.Suspect, obstacle record.Obstacle, why string) {
-	h.c.setAside(h.attempt(s), obstacle, why)
+	h.c.ledger.setAside(h.attempt(s), obstacle, why)
 }
 
 func (h halted) GiveUp(s incident.Suspect, obstacle record.Obstacle, why string) {
-	h.c.giveUp(h.attempt(s), obstacle, why)
+	h.c.ledger.giveUp(h.attempt(s), obstacle, why)
 }
 
 func (h halted) Doubt(s incident.Suspect, why string) {
-	if r := h.c.results[s.Name]; r != nil {
+	if r := h.c.ledger.results[s.Name]; r != nil {
 		a := r.attempt
 		a.facts.Conditions = record.Conditions{Obstacle: record.LaterIncident, Why: why}
-		h.c.enter(a)
+		h.c.ledger.enter(a)
 	}
 }
 
@@ -116,7 +68,7 @@ func (h halted) Requeue(list []incident.Suspect, least incident.Isolation) {
 	for _, s := range slices.Backward(list) {
 		a := h.attempt(s)
 		if h.Ended() != "" && !h.c.stoppedOnRequest() {
-			h.c.giveUp(a.traceOnly(), record.RunEnded, h.c.stop)
+			h.c.ledger.giveUp(a.traceOnly(), record.RunEnded, h.c.stop)
 			continue
 		}
 		if least > incident.Together {
@@ -130,26 +82,26 @@ func (h halted) Try(ctx context.Context, list []incident.Suspect, watch time.Dur
 	c := h.c
 	queued := c.queues.waiting
 	c.queues.waiting = map[kind][]Check{}
-	c.purpose = experiment
+	c.ledger.purpose = experiment
 	if forVerdict {
-		c.purpose = retrial
+		c.ledger.purpose = retrial
 	}
 	for _, s := range list {
-		c.queues.again(last, c.checks[s.Name])
+		c.queues.again(last, c.ledger.checks[s.Name])
 	}
 	c.drive()
 	c.linger(time.Now().Add(watch))
 	o := h.outage(ctx)
 	unfinished := c.queues.waiting[last]
 	c.queues.waiting = queued
-	c.purpose = regular
+	c.ledger.purpose = regular
 	if forVerdict {
 		c.queues.first(last, unfinished...)
 	}
 	return o
 }
 
-func (h halted) Verdicts() int { return len(h.c.results) }
+func (h halted) Verdicts() int { return len(h.c.ledger.results) }
 
 func (h halted) End(why string) { h.c.end(why) }
 

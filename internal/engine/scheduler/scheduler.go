@@ -1,15 +1,12 @@
 // Package scheduler runs checks in parallel. Ginkgo runs one spec at a time in a
 // process, so the checks go in batches to child processes.
-//
-// A child is the running executable, started again with an argument that this
-// package answers while it is initialised. Any program or test binary that
-// imports it can therefore be its own children, without a line in main.
 package scheduler
 
 import (
 	"context"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/base/network"
 	"github.com/mqttcheck/mqttcheck/internal/engine/incident"
 	"github.com/mqttcheck/mqttcheck/internal/permit"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
@@ -73,3 +70,6 @@ type Outcome struct {
 func Run(ctx context.Context, o Options, checks []Check) Outcome {
 	return (&coordinator{Options: o}).run(ctx, checks)
 }
+
+// virtual tells whether the run is in virtual time, where there is one child at a time.
+func (o *Options) virtual() bool { return network.Of(&o.Target) != network.System }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/engine/child"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 )
 
@@ -30,15 +31,15 @@ func (c *coordinator) supervise(now time.Time) {
 		if c.Target.Permits != nil || c.Target.ReconnectGap > 0 { // it also waits to connect, and so does its clean-up
 			limit *= 3
 		}
-		if ch, ok := c.checks[w.current]; ok && ch.Slow {
+		if ch, ok := c.ledger.checks[w.current]; ok && ch.Slow {
 			limit = slowLimit
 		}
 		switch {
 		case !w.stopped.IsZero() && now.Sub(w.stopped) > 10*time.Second:
-			w.kill()
+			w.Kill()
 		case w.busy && !w.asked && w.kind == plain && len(w.pending) > 1 && c.tooLong(w, now):
 			w.asked = true
-			w.send(order{GiveBack: w.shard})
+			w.Send(child.Order{GiveBack: w.shard})
 		case w.stopped.IsZero() && w.busy && now.Sub(w.heard) > limit:
 			w.cause = fmt.Sprintf("the check gave no sign of life for %s", limit)
 			w.interrupt(now)
@@ -63,26 +64,14 @@ func (c *coordinator) end(why string) {
 		return
 	}
 	c.stop = why
-	c.interruptAll()
-}
-
-func (c *coordinator) interruptAll() {
-	for w := range c.workers {
-		w.interrupt(time.Now())
-	}
+	c.workers.interruptAll()
 }
 
 // closeAll returns when every child has ended, and with it every connection of the run.
 func (c *coordinator) closeAll() {
-	c.interruptAll()
+	c.workers.interruptAll()
 	for len(c.workers) > 0 || c.watch.looking {
 		c.wait()
-	}
-}
-
-func (c *coordinator) killAll() {
-	for w := range c.workers {
-		w.kill()
 	}
 }
 
@@ -93,16 +82,27 @@ func (c *coordinator) account() {
 		c.stop = StopTimeUp
 	}
 	for _, a := range c.watch.void() {
-		c.setAside(a, record.RunEnded, c.stop)
+		c.ledger.setAside(a, record.RunEnded, c.stop)
 	}
-	for name, ch := range c.checks {
-		_, ran := c.results[name]
-		if ran && len(c.log.Open(ch.ID)) > 0 || !ran && c.stop != "" && !c.stoppedOnRequest() {
-			c.giveUp(unreported(ch), record.RunEnded, cmp.Or(c.stop, "it has had its second run"))
+	for name, ch := range c.ledger.checks {
+		_, ran := c.ledger.results[name]
+		if ran && len(c.ledger.log.Open(ch.ID)) > 0 || !ran && c.stop != "" && !c.stoppedOnRequest() {
+			c.ledger.giveUp(unreported(ch), record.RunEnded, cmp.Or(c.stop, "it has had its second run"))
 		}
 	}
 }
 
 func (c *coordinator) stoppedOnRequest() bool {
 	return c.stop == StopInterrupted || c.stop == StopFailFast
+}
+
+// reportInterim passes on what the run has found so far, and ends the run under --fail-fast.
+func (c *coordinator) reportInterim(now time.Time) {
+	if c.stop != "" {
+		return
+	}
+	failed := c.ledger.announce(now, c.turns.quiet(now))
+	if failed && c.FailFast {
+		c.end(StopFailFast)
+	}
 }

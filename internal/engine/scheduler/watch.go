@@ -12,8 +12,14 @@ import (
 // watch holds every report back until the broker has passed a control round trip that
 // began after it: a broker that is dying fails checks, and passes those that expect a close.
 type watch struct {
-	held    []attempt
-	results chan look
+	*Options
+	queues   *queues
+	workers  pool
+	capacity *capacity
+	ledger   *ledger
+
+	held  []attempt
+	trips chan look
 
 	looking bool // a round trip is under way
 	began   time.Time
@@ -37,64 +43,56 @@ type look struct {
 // lookPause is the time from one control round trip to the next while checks run.
 const lookPause = 100 * time.Millisecond
 
-// look begins a control round trip when one is due.
-func (c *coordinator) look(now time.Time) {
-	w, busy := &c.watch, c.queues.busy()
-	due := len(w.held) > 0 || w.full
+// due tells whether a control round trip should begin.
+func (w *watch) due(now time.Time) bool {
 	switch {
 	case w.looking || w.ended || w.fault != nil:
-		return
-	case busy > 0 && c.capacity.crowded && c.queues.slots() == 1: // it would take a check's place
-		return
-	case busy > 0:
-		due = now.Sub(w.began) >= lookPause || !w.full && len(w.held) > 0 && w.held[len(w.held)-1].kind == last
+		return false
+	case w.queues.busy() == 0:
+		return len(w.held) > 0 || w.full
+	case w.capacity.crowded && w.queues.slots() == 1: // it would take a check's place
+		return false
 	}
-	if due {
-		c.beginLook(now)
-	}
+	turnEnded := !w.full && len(w.held) > 0 && w.held[len(w.held)-1].kind == last
+	return turnEnded || now.Sub(w.began) >= lookPause
 }
 
-func (c *coordinator) beginLook(now time.Time) {
-	w, wait := &c.watch, c.Investigator.Patience()
-	if c.queues.running[last] > 0 && !c.turns.loaded { // a stall ends with its check
-		wait = max(c.Target.Timeout, time.Second)*3/2 + 2*c.Investigator.Idle
+// begin starts a control round trip. An impatient round trip notices a stall that ends with its check.
+func (w *watch) begin(now time.Time, impatient bool) {
+	wait := w.Investigator.Patience()
+	if impatient {
+		wait = max(w.Target.Timeout, time.Second)*3/2 + 2*w.Investigator.Idle
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	w.looking, w.began, w.covers, w.cancel = true, now, len(w.held), cancel
-	w.waited = c.ControlPermits.Waited()
+	w.looking = true
+	w.began = now
+	w.covers = len(w.held)
+	w.cancel = cancel
+	w.waited = w.ControlPermits.Waited()
 	go func() {
-		start, waited := time.Now(), c.ControlPermits.Waited()
-		fault := c.Investigator.Broker.Look(ctx, wait)
-		w.results <- look{fault, time.Since(start) - (c.ControlPermits.Waited() - waited)}
+		start := time.Now()
+		waited := w.ControlPermits.Waited()
+		fault := w.Investigator.Broker.Look(ctx, wait)
+		w.trips <- look{fault, time.Since(start) - (w.ControlPermits.Waited() - waited)}
 	}()
 }
 
-// linger goes on making control round trips until a time, or until one fails.
-func (c *coordinator) linger(until time.Time) {
-	for ; c.proceeds() && (time.Now().Before(until) || c.watch.looking); c.wait() {
-		if now := time.Now(); !c.watch.looking && now.Sub(c.watch.began) >= lookPause {
-			c.beginLook(now)
-		}
-	}
-}
-
-// looked takes in a control round trip.
-func (c *coordinator) looked(l look) {
-	w := &c.watch
+// finish takes in a control round trip, and returns the attempts that it confirms. Several checks last ran
+// at the time shared. In a run that is ending, no round trip is repeated.
+func (w *watch) finish(l look, shared time.Time, ending bool) (passed []attempt) {
 	w.cancel()
 	wasFull := w.full
 	w.looking = false
 	w.full = false
 	if l.fault != nil && l.fault.State == supervisor.Interrupted {
-		c.Investigator.Interrupted(l.fault, c.unconfirmed())
-		c.claim()
-		c.forgetRefusals()
+		w.Investigator.Interrupted(l.fault, w.unconfirmed())
+		w.capacity.forgetRefusals()
 		w.interrupted = time.Now()
 		l.fault = nil
 	}
-	lag := l.took - c.Investigator.Idle
-	bearable := c.Target.Timeout / 4
-	if c.queues.running[second] > 0 { // they wait longer
+	lag := l.took - w.Investigator.Idle
+	bearable := w.Target.Timeout / 4
+	if w.queues.running[second] > 0 { // they wait longer
 		bearable *= 2
 	}
 	if l.fault != nil || lag > bearable {
@@ -102,43 +100,41 @@ func (c *coordinator) looked(l look) {
 	}
 	switch {
 	case l.fault == nil:
-		c.confirmCapacity(w.began)
-		if c.capacity.lastCrowded {
-			c.Investigator.Broker.MakeRoom()
+		w.capacity.confirm(w.began)
+		if w.capacity.lastCrowded {
+			w.Investigator.Broker.MakeRoom()
 		}
-		c.adapt(lag)
-		passed := w.held[:w.covers]
+		w.capacity.adapt(lag)
+		passed = w.held[:w.covers]
 		w.held = w.held[w.covers:]
-		for _, a := range passed {
-			a.strained = w.strained.After(a.began)
-			c.Investigator.Survived(c.isolation.suspect(a))
-			a.exchanges = nil
-			c.accept(a)
+		for i, a := range passed {
+			passed[i].strained = w.strained.After(a.began)
+			passed[i].interrupted = w.interrupted.After(a.dealt)
 		}
-	case l.fault.State == supervisor.NotRouting && c.stop == "" && c.overheard(w.began):
-		c.Investigator.Excuse(l.fault, c.unconfirmed(), record.MessageDiverted)
-	case l.fault.Full() && c.stop == "" && c.shared.After(w.began):
+	case l.fault.State == supervisor.NotRouting && !ending && w.overheard(w.began):
+		w.Investigator.Excuse(l.fault, w.unconfirmed(), record.MessageDiverted)
+	case l.fault.Full() && !ending && shared.After(w.began):
 		w.full = true
-		c.throttle(w.began)
-	case l.fault.Full() && c.stop == "" && c.queues.busy() > 0:
+		w.capacity.throttle(w.began)
+	case l.fault.Full() && !ending && w.queues.busy() > 0:
 		w.full = true // it is asked again when the check has ended
 	default:
 		w.fault = l.fault
-		c.interruptAll()
 	}
 	if w.full && !wasFull {
-		c.Investigator.Excuse(l.fault, c.unconfirmed(), record.ConnectionLimit)
+		w.Investigator.Excuse(l.fault, w.unconfirmed(), record.ConnectionLimit)
 	}
+	return passed
 }
 
 // unconfirmed returns the ids of the checks that are running, or wait for a control round trip.
-func (c *coordinator) unconfirmed() (ids []string) {
-	for _, a := range c.watch.held {
+func (w *watch) unconfirmed() (ids []string) {
+	for _, a := range w.held {
 		ids = append(ids, a.ID)
 	}
-	for w := range c.workers {
-		if w.current != "" {
-			ids = append(ids, c.checks[w.current].ID)
+	for wk := range w.workers {
+		if wk.current != "" {
+			ids = append(ids, w.ledger.checks[wk.current].ID)
 		}
 	}
 	slices.Sort(ids)
@@ -147,30 +143,30 @@ func (c *coordinator) unconfirmed() (ids []string) {
 
 // overheard tells whether a check that may subscribe to every topic has run since a time.
 // A broker may give it the control message instead, which is that check's matter.
-func (c *coordinator) overheard(since time.Time) bool {
-	for w := range c.workers {
-		if w.busy && c.checks[w.current].SubscribesToAll {
+func (w *watch) overheard(since time.Time) bool {
+	for wk := range w.workers {
+		if wk.busy && w.ledger.checks[wk.current].SubscribesToAll {
 			return true
 		}
 	}
-	return slices.ContainsFunc(c.watch.held, func(a attempt) bool {
+	return slices.ContainsFunc(w.held, func(a attempt) bool {
 		return a.SubscribesToAll && a.began.Add(a.facts.Duration).After(since)
 	})
 }
 
 // lag is by how much the control round trip that is under way is later than an idle one.
-func (c *coordinator) lag(now time.Time) time.Duration {
-	if !c.watch.looking {
+func (w *watch) lag(now time.Time) time.Duration {
+	if !w.looking {
 		return 0
 	}
-	return now.Sub(c.watch.began) - c.Investigator.Idle - (c.ControlPermits.Waited() - c.watch.waited)
+	return now.Sub(w.began) - w.Investigator.Idle - (w.ControlPermits.Waited() - w.waited)
 }
 
 // abandon ends the round trips.
 func (w *watch) abandon() {
 	if w.looking {
 		w.cancel()
-		<-w.results
+		<-w.trips
 		w.looking = false
 	}
 	w.ended = true
@@ -179,6 +175,18 @@ func (w *watch) abandon() {
 // void returns the attempts that a fault leaves without a verdict, and ends the fault.
 func (w *watch) void() []attempt {
 	held := w.held
-	w.held, w.fault = nil, nil
+	w.held = nil
+	w.fault = nil
 	return held
+}
+
+// virtualTick thins out the control round trips during a wait: they do cost CPU time.
+const virtualTick = 500 * time.Millisecond
+
+// hasRoom tells whether the broker can take another check now.
+func (w *watch) hasRoom(now time.Time) bool {
+	if w.capacity.crowded && w.queues.slots() == 1 && len(w.held) > 0 {
+		return false // the control round trip is next
+	}
+	return !w.full && !w.capacity.leaving() && w.lag(now) <= w.Target.Timeout/2 && w.queues.busy() < w.queues.slots()
 }

@@ -1,32 +1,19 @@
 package scheduler
 
 import (
-	"bufio"
 	"cmp"
-	"encoding/json"
-	"errors"
-	"fmt"
-	"io"
-	"sync"
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/base/network"
+	"github.com/mqttcheck/mqttcheck/internal/engine/child"
+	"github.com/mqttcheck/mqttcheck/internal/engine/testserver"
 	"github.com/mqttcheck/mqttcheck/internal/permit"
 )
-
-// handle is the parent's hold on a child: a process, or a goroutine in virtual time.
-type handle interface {
-	kill()
-	// wait returns when the child has ended, and says how. Its output has to be read first.
-	wait() error
-}
 
 // worker is a child as the parent sees it. Only the coordinator's
 // goroutine uses its fields; the goroutine that reads the child sends events.
 type worker struct {
-	child handle
-	stdin io.WriteCloser
-	log   *tail
+	*child.Child
 
 	kind     kind            // of the batch it runs
 	version  string          // of that batch
@@ -50,64 +37,19 @@ type worker struct {
 // event is what a worker's reader tells the coordinator.
 type event struct {
 	w      *worker
-	line   line
+	line   child.Line
 	exited bool
 	err    error // with exited: how the process ended
 }
 
-// startWorker starts a child and a goroutine that sends its lines to events
-// until it has ended; the last event has exited set.
-func (c *coordinator) startWorker() (w *worker, err error) {
-	w = &worker{log: &tail{}, heard: time.Now()}
-	var stdout io.Reader
-	if c.startChild != nil {
-		w.child, w.stdin, stdout, err = c.startChild(w.log)
-	} else if c.virtual() {
-		w.child, w.stdin, stdout = startGoroutine(network.Of(&c.Target), nil)
-	} else {
-		w.child, w.stdin, stdout, err = startProcess(runArg, w.log)
-	}
-	if err != nil {
-		return nil, err
-	}
-	go w.read(stdout, c.events)
-	return w, nil
-}
-
-func (w *worker) read(stdout io.Reader, events chan<- event) {
-	lines := bufio.NewReader(stdout)
-	for {
-		if text, err := lines.ReadString('\n'); err != nil || "\n"+text == ready {
-			break
-		}
-	}
-	in := json.NewDecoder(lines)
-	var broken error
-	for {
-		var l line
-		if err := in.Decode(&l); err != nil {
-			if !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrClosedPipe) {
-				broken = fmt.Errorf("what it sent is not a report: %w", err)
-				w.kill()
-			}
-			break
-		}
-		events <- event{w: w, line: l}
-	}
-	err := w.child.wait()
-	if broken != nil {
-		err = broken
-	}
-	events <- event{w: w, exited: true, err: err}
-}
-
-// send gives the worker an order. An error needs no handling: the worker has
-// ended then, and its reader says so.
-func (w *worker) send(o order) {
-	raw, err := json.Marshal(o)
-	if err == nil {
-		_, _ = w.stdin.Write(append(raw, '\n'))
-	}
+// newWorker starts a goroutine that sends the lines of a child to events. The last event has exited set.
+func newWorker(c *child.Child, events chan<- event) *worker {
+	w := &worker{Child: c, heard: time.Now()}
+	go func() {
+		err := c.Read(func(l child.Line) { events <- event{w: w, line: l} })
+		events <- event{w: w, exited: true, err: err}
+	}()
+	return w
 }
 
 // checkOf returns the name of the check that a spec of the batch stands for.
@@ -116,7 +58,7 @@ func (w *worker) checkOf(spec string) string { return cmp.Or(w.scenario, spec) }
 // finish lets the worker end after what it has.
 func (w *worker) finish() {
 	w.finished = true
-	_ = w.stdin.Close()
+	w.Finish()
 }
 
 // interrupt makes the running spec clean up, and the worker end. The end of its
@@ -128,30 +70,10 @@ func (w *worker) interrupt(now time.Time) {
 	}
 }
 
-// kill ends the worker at once.
-func (w *worker) kill() { w.child.kill() }
-
-// tail keeps the end of what is written to it.
-type tail struct {
-	mu   sync.Mutex
-	data []byte
-}
-
-// tailSize is enough for a panic with the first goroutine's stack.
-const tailSize = 4096
-
-func (t *tail) Write(p []byte) (int, error) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.data = append(t.data, p...)
-	if over := len(t.data) - tailSize; over > 0 {
-		t.data = append(t.data[:0], t.data[over:]...)
+// startChild starts a process, or a goroutine if the network is in memory.
+func startChild(subject child.Subject, n network.Network, program testserver.Starter) (*child.Child, error) {
+	if n != network.System {
+		return child.StartGoroutine(n, program), nil
 	}
-	return len(p), nil
-}
-
-func (t *tail) String() string {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return string(t.data)
+	return child.StartProcess(subject)
 }

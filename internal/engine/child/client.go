@@ -1,4 +1,4 @@
-package scheduler
+package child
 
 import (
 	"time"
@@ -9,8 +9,8 @@ import (
 	_ "github.com/mqttcheck/mqttcheck/specs/client" // it sets testserver.RegisterChecks
 )
 
-// clientGrace is how long an interrupted check of a client may take to end its program.
-const clientGrace = 10 * time.Second
+// ClientGrace is how long an interrupted check of a client may take to end its program.
+const ClientGrace = 10 * time.Second
 
 func registerAllClientChecks() {
 	for _, v := range protocol.All {
@@ -19,13 +19,13 @@ func registerAllClientChecks() {
 }
 
 // runClientBatch is runBatch for the checks of a client.
-func (c *child) runClientBatch(b batch) error {
+func (c *executor) runClientBatch(b Batch) error {
 	register := func() { testserver.RegisterChecks(&c.server, *b.Client, b.Version) }
 	err := runSpecs(b, register, c.enough.Load, c.host.began, func(name string, a record.Attempt) {
-		_ = c.write(line{End: name, Attempt: &a, Profile: &c.server.Measured})
+		_ = c.write(Line{End: name, Attempt: &a, Profile: &c.server.Measured})
 	})
 	if err != nil {
-		return c.write(line{Fault: err.Error(), Done: true})
+		return c.write(Line{Fault: err.Error(), Done: true})
 	}
-	return c.write(line{Done: true})
+	return c.write(Line{Done: true})
 }

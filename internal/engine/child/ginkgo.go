@@ -1,4 +1,4 @@
-package scheduler
+package child
 
 import (
 	"context"
@@ -28,7 +28,7 @@ import (
 // that calls ginkgo.RunSpecs, which ends the process on a bad configuration and
 // is therefore given none that was not vetted. It can be called again, but
 // leaves one goroutine of Ginkgo behind each time.
-func runSpecs(b batch, register func(), enough func() bool, start func(name string), done func(name string, a record.Attempt)) error {
+func runSpecs(b Batch, register func(), enough func() bool, start func(name string), done func(name string, a record.Attempt)) error {
 	target := b.Target
 	focus := exactly(b.Names)
 	if _, err := regexp.Compile(focus); err != nil {
@@ -42,7 +42,7 @@ func runSpecs(b batch, register func(), enough func() bool, start func(name stri
 	suite.GracePeriod = 2 * time.Second
 	if b.Client != nil {
 		// Only --max-time bounds the wait for a device, and a check ends its program in its own body.
-		suite.Timeout, suite.GracePeriod = 0, clientGrace
+		suite.Timeout, suite.GracePeriod = 0, ClientGrace
 	}
 
 	globals.Reset()
@@ -79,14 +79,14 @@ const leftOut = "left out: the parent has taken it back"
 
 // previewSpecs lists every spec without running any. A process
 // that previews runs none afterwards.
-func previewSpecs(register func()) (list []listing) {
+func previewSpecs(register func()) (list []Listing) {
 	globals.Reset()
 	register()
 	defer silence()()
 	suite, reporter := configuration()
 	for _, r := range ginkgo.PreviewSpecs(specs.Suite, suite, reporter).SpecReports {
 		if r.LeafNodeType.Is(types.NodeTypeIt) {
-			list = append(list, listing{Check: specreport.Check(r), FullText: r.FullText(), Labels: r.Labels(), Serial: r.IsSerial})
+			list = append(list, Listing{Check: specreport.Check(r), FullText: r.FullText(), Labels: r.Labels(), Serial: r.IsSerial})
 		}
 	}
 	return list

@@ -1,9 +1,8 @@
-package scheduler
+package child
 
 import (
 	"encoding/json"
 	"fmt"
-	"io"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -27,9 +26,21 @@ const (
 	listClientArg = "__mqttcheck_list_client"
 )
 
-// ready is the line with which a child begins: what stands before it in its
+// Subject is the kind of program that the checks of a child test.
+type Subject struct{ run, list string }
+
+// The subjects.
+var (
+	Broker = Subject{runArg, listArg}
+	Client = Subject{runClientArg, listClientArg}
+)
+
+// MoreProcesses is the remedy if no child can be started.
+const MoreProcesses = "raise the limit on processes (ulimit -u, or --pids-limit of a container), open files or memory"
+
+// Ready is the line with which a child begins: what stands before it in its
 // output was printed by the initialisation of other packages.
-const ready = "\nmqttcheck child ready\n"
+const Ready = "\nmqttcheck child ready\n"
 
 func init() {
 	if len(os.Args) != 2 || !slices.Contains([]string{runArg, listArg, runClientArg, listClientArg}, os.Args[1]) {
@@ -39,7 +50,7 @@ func init() {
 	failed := make(chan error)
 	go func() { failed <- serve(os.Args[1]) }()
 	if err := <-failed; err != nil {
-		fmt.Fprintln(os.Stderr, "scheduler:", err)
+		fmt.Fprintln(os.Stderr, "child process:", err)
 		os.Exit(1)
 	}
 	os.Exit(0)
@@ -57,7 +68,7 @@ func serve(arg string) error {
 	// When the parent is gone, writing to it must not end the child before it has
 	// cleaned up.
 	signal.Ignore(syscall.SIGPIPE)
-	if _, err := out.WriteString(ready); err != nil {
+	if _, err := out.WriteString(Ready); err != nil {
 		return err
 	}
 	register := func() { specs.Register(probe.Target{}) }
@@ -68,7 +79,7 @@ func serve(arg string) error {
 		fallthrough
 	case runArg:
 		debug.SetMemoryLimit(childMemory)
-		return newChild(os.Stdin, out, ownProcess{}).run()
+		return newExecutor(os.Stdin, out, ownProcess{}).run()
 	case listClientArg:
 		register = registerAllClientChecks
 	}
@@ -87,29 +98,31 @@ func (ownProcess) interrupt() {
 	}
 }
 
-// process is a child process as the parent holds it.
-type process struct{ cmd *exec.Cmd }
-
-func (p process) kill()       { proc.KillGroup(p.cmd) }
-func (p process) wait() error { return p.cmd.Wait() }
-
-// startProcess starts a child process, and returns it with its stdin and stdout.
-func startProcess(arg string, stderr io.Writer) (_ handle, stdin io.WriteCloser, stdout io.Reader, err error) {
-	cmd, err := childCommand(arg)
+// StartProcess starts a child process for the checks of a subject.
+func StartProcess(subject Subject) (*Child, error) {
+	cmd, err := childCommand(subject.run)
 	if err != nil {
-		return nil, nil, nil, err
+		return nil, err
 	}
-	cmd.Stderr = stderr
-	if stdin, err = cmd.StdinPipe(); err != nil {
-		return nil, nil, nil, fmt.Errorf("scheduler: %w", err)
+	return StartCommand(cmd)
+}
+
+// StartCommand starts a program that speaks the protocol of a child.
+func StartCommand(cmd *exec.Cmd) (*Child, error) {
+	c := &Child{Kill: func() { proc.KillGroup(cmd) }, Wait: cmd.Wait}
+	cmd.Stderr = &c.stderr
+	var err error
+	c.Stdin, err = cmd.StdinPipe()
+	if err == nil {
+		c.Stdout, err = cmd.StdoutPipe()
 	}
-	if stdout, err = cmd.StdoutPipe(); err != nil {
-		return nil, nil, nil, fmt.Errorf("scheduler: %w", err)
+	if err == nil {
+		err = proc.StartDrowsy(cmd)
 	}
-	if err := proc.StartDrowsy(cmd); err != nil {
-		return nil, nil, nil, fmt.Errorf("scheduler: start: %w", err)
+	if err != nil {
+		return nil, fmt.Errorf("cannot start a child process: %w", err)
 	}
-	return process{cmd}, stdin, stdout, nil
+	return c, nil
 }
 
 // childCommand returns the command that starts a child.

@@ -1,11 +1,10 @@
-package scheduler
+package child
 
 import (
 	"context"
 	"io"
 	"net"
 	"sync"
-	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/base/network"
 	"github.com/mqttcheck/mqttcheck/internal/base/waitlock"
@@ -15,11 +14,6 @@ import (
 // No other process can reach a network that a test has made in memory. On such a network the
 // child is a goroutine, and the run is taken to be in virtual time (see internal/testkit/virtual). Ginkgo's
 // state is global, so there is one child at a time.
-
-// virtualTick thins out the control round trips during a wait: they do cost CPU time.
-const virtualTick = 500 * time.Millisecond
-
-func (c *coordinator) virtual() bool { return network.Of(&c.Target) != network.System }
 
 // ginkgoTurn is held during a batch in this process: a child may still be ending when the next begins.
 var ginkgoTurn waitlock.Mutex
@@ -36,9 +30,9 @@ type goroutine struct {
 	open  map[net.Conn]bool // nil when the child has ended
 }
 
-// startGoroutine starts a child whose checks connect over n, and returns it with its stdin and stdout.
+// StartGoroutine starts a child whose checks connect over n.
 // start replaces the command of a client under test.
-func startGoroutine(n network.Network, start testserver.Starter) (*goroutine, io.WriteCloser, io.Reader) {
+func StartGoroutine(n network.Network, start testserver.Starter) *Child {
 	stdin, orders := io.Pipe()
 	lines, stdout := io.Pipe()
 	g := &goroutine{Network: n, lines: lines, ended: make(chan struct{}), open: map[net.Conn]bool{}}
@@ -46,8 +40,8 @@ func startGoroutine(n network.Network, start testserver.Starter) (*goroutine, io
 		defer close(g.ended)
 		defer stdout.Close()
 		defer g.closeAll()
-		_, _ = io.WriteString(stdout, ready)
-		c := newChild(stdin, stdout, g)
+		_, _ = io.WriteString(stdout, Ready)
+		c := newExecutor(stdin, stdout, g)
 		c.server.Network, c.server.Start = g, start
 		defer c.server.Close()
 		for b := range c.orders {
@@ -57,7 +51,7 @@ func startGoroutine(n network.Network, start testserver.Starter) (*goroutine, io
 			ginkgoTurn.Unlock()
 		}
 	}()
-	return g, orders, lines
+	return &Child{Stdin: orders, Stdout: lines, Kill: g.kill, Wait: g.wait}
 }
 
 // kill cuts the child off from the parent and the broker. Its spec then ends by itself.

@@ -13,7 +13,7 @@ import (
 
 // confirmations returns the results of the confirmations of each check.
 func confirmations(c *coordinator) (all []record.Recurrence) {
-	for _, a := range grade.Run(c.recorded, grade.Options{}).Attempts {
+	for _, a := range grade.Run(c.ledger.recorded, grade.Options{}).Attempts {
 		var result record.Recurrence
 		for _, confirmation := range a.Confirmations {
 			result += confirmation.Result
@@ -25,7 +25,7 @@ func confirmations(c *coordinator) (all []record.Recurrence) {
 
 // secondRuns counts the checks that ran again.
 func secondRuns(c *coordinator) (n int) {
-	for _, r := range c.results {
+	for _, r := range c.ledger.results {
 		if r.repeated {
 			n++
 		}
@@ -91,7 +91,7 @@ func TestASetUpThatWorksAloneGivesTheCheckItsVerdict(t *testing.T) {
 		if want := []string{"unserved:a #0: pass"}; !slices.Equal(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
-		statements := grade.Run(c.recorded, grade.Options{}).Statements
+		statements := grade.Run(c.ledger.recorded, grade.Options{}).Statements
 		s := statements[slices.IndexFunc(statements, func(s grade.Statement) bool { return s.Key == "v311/MQTT-3.8.4-1" })]
 		if len(s.Decisions) != 1 || s.Decisions[0].Confirmation.Result != record.Intermittent {
 			t.Errorf("what the judge missed in the first run is lost: %+v", s.Decisions)
@@ -111,7 +111,7 @@ func TestAnInconclusiveCheckRunsAgainOnlyAfterLoad(t *testing.T) {
 		"with a retained message": {attempt{shared: true, facts: record.Attempt{Waits: record.Waits{Retained: true}}}, true},
 		"beside a disruptive one": {attempt{shared: true, kind: last}, true},
 	} {
-		if got := (&coordinator{}).unfair(&result{attempt: tc.attempt, verdict: record.Inconclusive}); got != tc.want {
+		if got := (&result{attempt: tc.attempt, verdict: record.Inconclusive}).unfair(); got != tc.want {
 			t.Errorf("%s: it runs again: %v, want %v", name, got, tc.want)
 		}
 	}
@@ -123,7 +123,7 @@ func TestWhatAnyRunOfACheckLeavesIsReported(t *testing.T) {
 		c := &coordinator{}
 		conduct(t.Context(), t, c, 0, checks)
 
-		if left := c.recorded.Leftovers; len(left) != 2 {
+		if left := c.ledger.recorded.Leftovers; len(left) != 2 {
 			t.Errorf("the check has left %v, want a Session of each run", left)
 		}
 	})
@@ -137,7 +137,7 @@ func TestAFailureThatAPacketProvesInASecondRunStands(t *testing.T) {
 		conduct(t.Context(), t, c, 0, checks)
 
 		got, want := confirmations(c), []record.Recurrence{"", record.Intermittent}
-		if r := c.results[checks[0].Name]; !grade.ProvesFailure(r.facts) || !slices.Equal(got, want) {
+		if r := c.ledger.results[checks[0].Name]; !grade.ProvesFailure(r.facts) || !slices.Equal(got, want) {
 			t.Errorf("the result is %+v, and the confirmations are %q, want %q", r.facts.Outcomes, got, want)
 		}
 	})

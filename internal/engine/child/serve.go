@@ -1,6 +1,7 @@
-package scheduler
+package child
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"syscall"
+	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/base/quota"
 	"github.com/mqttcheck/mqttcheck/internal/base/waitlock"
@@ -30,12 +32,12 @@ type host interface {
 	interrupt()
 }
 
-// child runs the batches that its parent sends, one after the other.
-type child struct {
+// executor runs the batches that its parent sends, one after the other.
+type executor struct {
 	host    host
 	server  testserver.Host // for the checks of a client
-	orders  chan batch
-	answers chan answer
+	orders  chan Batch
+	answers chan Answer
 	signals chan os.Signal
 
 	mu  sync.Mutex // one line at a time
@@ -47,16 +49,16 @@ type child struct {
 	quota   atomic.Int64   // of the last order that had one
 }
 
-func newChild(stdin io.Reader, stdout io.Writer, h host) *child {
-	c := &child{
+func newExecutor(stdin io.Reader, stdout io.Writer, h host) *executor {
+	c := &executor{
 		host:    h,
-		orders:  make(chan batch, 1),
-		answers: make(chan answer, 1),
+		orders:  make(chan Batch, 1),
+		answers: make(chan Answer, 1),
 		signals: make(chan os.Signal, 1),
 		out:     json.NewEncoder(stdout),
 	}
-	c.server.Awaiting = func(what string) { _ = c.write(line{Awaiting: what}) }
-	c.server.Started = func(group int) { _ = c.write(line{Program: &group}) }
+	c.server.Awaiting = func(what string) { _ = c.write(Line{Awaiting: what}) }
+	c.server.Started = func(group int) { _ = c.write(Line{Program: &group}) }
 	go c.read(json.NewDecoder(stdin))
 	return c
 }
@@ -65,10 +67,10 @@ func newChild(stdin io.Reader, stdout io.Writer, h host) *child {
 // the running spec, so that it cleans up. Ginkgo may not listen
 // yet: then it is told to leave out the specs. A second signal would end the
 // cleaning.
-func (c *child) read(in *json.Decoder) {
+func (c *executor) read(in *json.Decoder) {
 	defer close(c.orders)
 	for {
-		var o order
+		var o Order
 		if err := in.Decode(&o); err != nil {
 			close(c.answers)
 			c.enough.Store(true)
@@ -82,7 +84,7 @@ func (c *child) read(in *json.Decoder) {
 		}
 		if o.GiveBack != 0 {
 			c.enough.Store(true)
-			_ = c.write(line{Gave: o.GiveBack})
+			_ = c.write(Line{Gave: o.GiveBack})
 		}
 		if o.Quota != 0 {
 			c.quota.Store(int64(o.Quota))
@@ -96,7 +98,7 @@ func (c *child) read(in *json.Decoder) {
 }
 
 // run runs batches until there are no more, or until a signal comes.
-func (c *child) run() error {
+func (c *executor) run() error {
 	defer c.server.Close()
 	for {
 		// Ginkgo catches signals while specs run and runSpecs gives them back.
@@ -115,7 +117,7 @@ func (c *child) run() error {
 	}
 }
 
-func (c *child) runBatch(b batch) error {
+func (c *executor) runBatch(b Batch) error {
 	c.running.Store(true)
 	defer c.running.Store(false)
 	if b.Client != nil {
@@ -127,7 +129,7 @@ func (c *child) runBatch(b batch) error {
 	watch := &hazard.Watch{Avoid: b.Avoid}
 	if b.Restart {
 		hazard.Set(&target, watch)
-		target.Restart = func(kill bool) error { return c.ask(line{Restart: true, Kill: kill}) }
+		target.Restart = func(kill bool) error { return c.ask(Line{Restart: true, Kill: kill}) }
 	}
 	if b.KeepEvidence {
 		evidence.Set(&target, &evidence.Store{})
@@ -137,42 +139,59 @@ func (c *child) runBatch(b batch) error {
 	err := runSpecs(b, register, c.enough.Load,
 		func(name string) {
 			c.host.began(name)
-			_ = c.write(line{Start: name})
+			_ = c.write(Line{Start: name})
 		},
 		func(name string, a record.Attempt) {
 			exchanges := watch.Take()
 			if len(exchanges) > 1 && !b.Frail && !a.Interrupted && a.Played.Unplayed == 0 {
 				exchanges = nil // those of a whole family are too many to send without a sign of trouble
 			}
-			_ = c.write(line{End: name, Attempt: &a, Exchanges: exchanges, Evidence: evidence.Of(&target).Take(a)})
+			_ = c.write(Line{End: name, Attempt: &a, Exchanges: exchanges, Evidence: evidence.Of(&target).Take(a)})
 		})
 	if err != nil {
-		return c.write(line{Fault: err.Error(), Done: true, Permits: surrender(target.Permits)})
+		return c.write(Line{Fault: err.Error(), Done: true, Permits: surrender(target.Permits)})
 	}
-	return c.write(line{Done: true, Permits: surrender(target.Permits)})
+	return c.write(Line{Done: true, Permits: surrender(target.Permits)})
 }
 
 // write sends one line. An error means that the parent is gone; the end of
 // stdin says so too.
-func (c *child) write(l line) error {
+func (c *executor) write(l Line) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.out.Encode(l)
 }
 
 // ask sends a request and waits for its answer.
-func (c *child) ask(l line) error {
+func (c *executor) ask(l Line) error {
 	c.asking.Lock()
 	defer c.asking.Unlock()
 	if err := c.write(l); err != nil {
-		return fmt.Errorf("scheduler: ask for a restart: %w", err)
+		return fmt.Errorf("ask for a restart: %w", err)
 	}
 	a, ok := <-c.answers
 	switch {
 	case !ok:
-		return errors.New("scheduler: the parent is gone")
+		return errors.New("the parent is gone")
 	case a.Error != "":
 		return errors.New(a.Error)
 	}
 	return nil
+}
+
+// returnTime bounds the wait for the connections of a batch to end.
+const returnTime = 4 * time.Second
+
+// surrender returns the permits of a child's batch, or nil if some are still in use.
+func surrender(pool *permit.Pool) *permit.Share {
+	if pool == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), returnTime)
+	defer cancel()
+	share, err := pool.Close(ctx)
+	if err != nil {
+		return nil
+	}
+	return &share
 }

@@ -1,4 +1,4 @@
-package scheduler
+package child
 
 import (
 	"time"
@@ -16,18 +16,18 @@ import (
 // writes lines to its stdout; both are one JSON document a line. The end of
 // its stdin ends a child, so that none outlives its parent.
 
-// order is what a parent sends: a batch, the answer to what the child asked, or
+// Order is what a parent sends: a batch, the answer to what the child asked, or
 // the demand to give back what it has not begun of the batch with this Target.Shard.
-type order struct {
-	Batch    *batch  `json:"batch,omitempty"`
-	Answer   *answer `json:"answer,omitempty"`
+type Order struct {
+	Batch    *Batch  `json:"batch,omitempty"`
+	Answer   *Answer `json:"answer,omitempty"`
 	GiveBack int     `json:"giveBack,omitempty"`
 	// Quota replaces Target.ScenariosAtOnce in the running batch.
 	Quota int `json:"quota,omitempty"`
 }
 
-// batch is the specs to run next, and all that they know of the outside.
-type batch struct {
+// Batch is the specs to run next, and all that they know of the outside.
+type Batch struct {
 	Target probe.Target `json:"target"`
 	// Client replaces Target for the checks of a client.
 	Client *testserver.Target `json:"client,omitempty"`
@@ -49,13 +49,13 @@ type batch struct {
 	KeepEvidence bool `json:"keepEvidence,omitempty"`
 }
 
-// answer is the outcome of a request; Error is empty when it was done.
-type answer struct {
+// Answer is the outcome of a request; Error is empty when it was done.
+type Answer struct {
 	Error string `json:"error"`
 }
 
-// line is what a child sends; one of the fields is set.
-type line struct {
+// Line is what a child sends; one of the fields is set.
+type Line struct {
 	Start   string `json:"start,omitempty"`   // a spec begins
 	End     string `json:"end,omitempty"`     // a spec has ended
 	Done    bool   `json:"done,omitempty"`    // the batch has ended; what has no report was given back
