@@ -108,7 +108,7 @@ func TestATitleDescribesItsExchange(t *testing.T) {
 			"v5/MQTT-3.3.2-3",
 			(&exchange{version: wire.V5}).connect("sub", plainClient("s")).add("pub", "send", RoleTrigger, retained).
 				add("sub", "recv", RoleViolation, retained),
-			"delivers retained messages to a client that has not subscribed",
+			"delivers retained messages to a client that has not subscribed to them",
 		},
 		{
 			"v311/MQTT-3.3.1-5",

@@ -81,14 +81,14 @@ var arrows = map[string][]string{
 	"fuzz/script":         {"internal/mqtt/fields", "internal/mqtt/peer", "specs/wire"},
 	"fuzz/play":           {"internal/mqtt/fields", "internal/permit", "internal/mqtt/peer", "internal/mqtt/grammar", "internal/base/sockerr", "fuzz/script", "specs/wire"},
 	"fuzz/generate":       {"fuzz/script", "internal/mqtt/grammar", "specs/wire"},
-	"fuzz/model":          {"internal/verdict/causes", "internal/verdict/profile", "fuzz/play", "fuzz/script", "internal/mqtt/transcript", "specs/judge", "specs/wire"},
+	"fuzz/model":          {"internal/verdict/record", "internal/verdict/causes", "internal/verdict/profile", "fuzz/play", "fuzz/script", "internal/mqtt/transcript", "specs/judge", "specs/wire"},
 	"fuzz/oracle":         {"internal/permit", "internal/mqtt/peer", "internal/mqtt/grammar", "fuzz/model", "fuzz/play", "fuzz/script", "specs/judge", "specs/wire"},
 	"fuzz/internal/trait": {"fuzz/script", "internal/mqtt/transcript", "specs/wire"},
 	"fuzz/shrink":         {"internal/mqtt/fields", "fuzz/internal/trait", "fuzz/script", "specs/wire"},
 	"fuzz/finding":        {"internal/engine/files/stamp", "fuzz/script", "internal/mqtt/fields"},
-	"fuzz/campaign":       {"internal/verdict/grade", "internal/engine/supervisor", "internal/verdict/causes", "internal/engine/files/stamp", "internal/permit", "internal/base/stack", "internal/base/waitlock", "fuzz/...", "internal/mqtt/auth", "internal/proc", "specs/wire"},
+	"fuzz/campaign":       {"internal/verdict/record", "internal/verdict/grade", "internal/engine/supervisor", "internal/verdict/causes", "internal/engine/files/stamp", "internal/permit", "internal/base/stack", "internal/base/waitlock", "fuzz/...", "internal/mqtt/auth", "internal/proc", "specs/wire"},
 
-	"internal/engine/soak":        {"internal/verdict/grade", "internal/engine/supervisor", "internal/verdict/causes", "internal/base/waitlock", "internal/engine/control", "internal/engine/message", "internal/engine/preflight", "internal/mqtt/protocol", "internal/engine/soak/ledger", "internal/base/words", "reports", "specs/probe", "specs/wire", "golang.org/x/text/..."},
+	"internal/engine/soak":        {"internal/verdict/record", "internal/verdict/grade", "internal/engine/supervisor", "internal/verdict/causes", "internal/base/waitlock", "internal/engine/control", "internal/engine/message", "internal/engine/preflight", "internal/mqtt/protocol", "internal/engine/soak/ledger", "internal/base/words", "reports", "specs/probe", "specs/wire", "golang.org/x/text/..."},
 	"internal/engine/soak/ledger": {"internal/verdict/causes", "internal/base/words", "specs/wire"},
 
 	// The engine. It knows a broker by its address, and no exit code.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/fuzz/play"
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
+	recorded "github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -25,6 +26,9 @@ type Event struct {
 	Hex    string  `json:"hex"`
 	Size   int     `json:"size"`
 	Role   string  `json:"role,omitempty"` // "trigger", "violation" or "missing"
+
+	Note    wire.NoteKind `json:"note,omitempty"`
+	Awaited string        `json:"awaited,omitempty"` // of a missing event: a packet type, or "close"
 }
 
 // Bounds of a trace.
@@ -97,7 +101,10 @@ func (c *campaign) trace(s sighting) (trace []Event) {
 			switch {
 			case int(m.Event) != i+1:
 			case m.Role == wire.RoleMissing:
-				missing = append(missing, Event{Ms: event.Ms, Client: event.Client, Dir: "note", Text: c.text(s, m.Text), Role: string(m.Role)})
+				missing = append(missing, Event{
+					Ms: event.Ms, Client: event.Client, Dir: "note", Text: c.text(s, m.Text), Role: string(m.Role),
+					Awaited: recorded.Awaited(m),
+				})
 			case event.Text != "":
 				event.Role, shown = string(m.Role), true
 			}
@@ -139,17 +146,23 @@ func (c *campaign) event(s sighting, e play.Event) (Event, bool) {
 		event.Dir, raw = "recv", e.Packet.Raw
 	case play.Refused:
 		event.Text = "no connection could be made"
+		event.Note = wire.NoteRemark
 	case play.Restarted:
 		event.Text = "the broker is restarted"
+		event.Note = wire.NoteRestart
 	case play.Stuck:
 		event.Text = "PINGREQ was not answered"
+		event.Note = wire.NoteRemark
 	case play.Cut:
 		event.Text = "the client closed the connection"
+		event.Note = wire.NoteClientClose
 		if e.Step < len(s.log.Script) && s.log.Script[e.Step].Op == script.Reset {
 			event.Text = "the client resets the connection (RST)"
+			event.Note = wire.NoteClientReset
 		}
 	case play.Ended:
 		event.Text = "the broker closed the connection"
+		event.Note = wire.NoteServerClose
 	}
 	if event.Dir == "note" || len(raw) == 0 {
 		return event, event.Text != ""

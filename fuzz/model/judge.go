@@ -10,6 +10,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/fuzz/play"
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/causes"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/judge"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -99,6 +100,7 @@ func JudgeWithWarnings(log *play.Log, prefix string, p *Profile) []Finding {
 // OfFormat restates what package wire has found on a connection as a violation of the judge.
 func OfFormat(log *play.Log, conn int, v wire.Violation) *judge.Violation {
 	j := &judge.Violation{Statement: v.Key, Client: script.Name(log.Conns[conn].Client), Expected: v.Expected, Observed: cmp.Or(v.Observed, v.Text)}
+	j.Identity = record.MalformedIdentity(v)
 	i := slices.IndexFunc(log.Events, func(e play.Event) bool { return e.Kind == play.Received && e.Conn == conn && e.Packet.Seq == v.Seq })
 	if i >= 0 {
 		j.Marks = []wire.Mark{{Event: wire.EventID(i + 1), Role: wire.RoleViolation}}

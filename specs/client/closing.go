@@ -109,7 +109,8 @@ func closingInV5(c suite) {
 			answer, _ := s.Await(trigger, s.Timeout, testserver.Is(wire.DISCONNECT))
 			disconnect, _ := answer.Packet.(wire.Disconnect)
 			s.Otherwise(s.Missing(reportsDisconnectFlags, "the client answers with DISCONNECT 0x81 (Malformed Packet)",
-				"DISCONNECT with an error", s.Timeout, trigger)).Expect(disconnect.Code).To(BeNumerically(">=", 0x80))
+				testserver.Awaited{Type: wire.DISCONNECT, Detail: "with an error"}, s.Timeout, trigger)).
+				Expect(disconnect.Code).To(BeNumerically(">=", 0x80))
 		}))
 
 	It("closes the connection if the server has a Session that the client does not know", c.id("3.2.2/unknown-session"),

@@ -109,7 +109,7 @@ func flowControlAt(c suite, qos byte) {
 			next := s.Deliver(s.NewMessage(qos))
 			s.Collect(testserver.Debt{
 				Rule: restoresQuota[qos], Expected: "an acknowledgement with an error restores the send quota",
-				Packet: "PUBLISH with the echo", Match: testserver.Carries(next), Triggers: []event{refusal, next},
+				Packet: testserver.TheEcho, Match: testserver.Carries(next), Triggers: []event{refusal, next},
 			})
 		}))
 }

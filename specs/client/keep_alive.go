@@ -106,7 +106,8 @@ func pingDebt(s *server, r rule, seconds int, triggers ...event) testserver.Debt
 	sent := s.Sent(event{}, testserver.Is())
 	return testserver.Debt{
 		Rule: r, Expected: fmt.Sprintf("the client sends a packet within the Keep Alive of %d s", seconds),
-		Packet: "PINGREQ", Match: testserver.Is(), Triggers: append(triggers, sent[len(sent)-1]), Wait: wait, Timed: true,
+		Packet: testserver.Awaited{Type: wire.PINGREQ}, Match: testserver.Is(),
+		Triggers: append(triggers, sent[len(sent)-1]), Wait: wait, Timed: true,
 	}
 }
 
@@ -139,7 +140,7 @@ func pingWhileReceiving(s *server) {
 		}
 		s.Send(m)
 	}
-	missing := s.Missing(debt.Rule, debt.Expected, "PINGREQ", debt.Wait, debt.Triggers...)
+	missing := s.Missing(debt.Rule, debt.Expected, debt.Packet, debt.Wait, debt.Triggers...)
 	// The control: the client pings once the messages stop. If it does not, that is another check's finding.
 	if _, ok := s.Await(debt.Triggers[1], debt.Wait, testserver.Is(wire.PINGREQ)); !ok {
 		s.NeedConnection()

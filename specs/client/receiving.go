@@ -186,7 +186,7 @@ func takenAsNew(s *server, old, delivery event, replaced, dropped rule) {
 			old, delivery)
 		s.Otherwise(instead).Expect(testserver.Message(echo).Dup).To(BeTrue())
 	}
-	s.Violate(s.Missing(dropped, expected, "PUBLISH with the echo", s.Timeout, old, delivery))
+	s.Violate(s.Missing(dropped, expected, testserver.TheEcho, s.Timeout, old, delivery))
 }
 
 func receiveAliases(s *server) {

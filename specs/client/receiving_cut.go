@@ -70,7 +70,7 @@ func receivingAcrossCuts(c suite) {
 				s.NeedConnection()
 				s.Violate(s.Missing(judge.StoresSession,
 					"the application gets a message for which the client has sent PUBREC",
-					"PUBLISH with the echo", s.Timeout, delivery, pubrel))
+					testserver.TheEcho, s.Timeout, delivery, pubrel))
 			}
 		}))
 

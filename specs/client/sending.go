@@ -115,7 +115,7 @@ func pubrelDebt(s *server, r rule, publish event, code byte) testserver.Debt {
 	}
 	return testserver.Debt{
 		Rule: r, Expected: "the client answers a successful PUBREC with PUBREL",
-		Packet:   fmt.Sprintf("PUBREL for id %d", testserver.ID(publish)),
+		Packet:   testserver.Awaited{Type: wire.PUBREL}.ForID(testserver.ID(publish)),
 		Match:    testserver.Acknowledges(wire.PUBREL, publish),
 		Triggers: []event{publish, s.Answer(publish, code)},
 	}

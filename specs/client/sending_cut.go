@@ -36,14 +36,14 @@ func sendingAcrossCuts(c suite) {
 			publish := inFlight(s, 2)
 			s.Hold(withheld...)
 			s.Answer(publish, 0)
-			resent(s, continuesExchange, publish, "PUBLISH or PUBREL")
+			resent(s, continuesExchange, publish, testserver.Awaited{Type: wire.PUBLISH, Detail: "or PUBREL"})
 		}))
 
 	It("retransmits PUBREL, and not the PUBLISH, after each reconnect", c.id("4.4/send/qos2-after-pubrel"),
 		c.cites(resendsPubrel, judge.NoPublishAfterRel), session, c.play(func(s *server) {
 			publish := released(s)
-			resent(s, resendsPubrel, publish, "PUBREL")
-			resent(s, resendsPubrel, publish, "PUBREL")
+			resent(s, resendsPubrel, publish, testserver.Awaited{Type: wire.PUBREL})
+			resent(s, resendsPubrel, publish, testserver.Awaited{Type: wire.PUBREL})
 		}))
 
 	It("does not retransmit a completed QoS 2 message", c.id("4.4/send/qos2-after-pubcomp"),
@@ -81,7 +81,7 @@ func sendingAcrossCuts(c suite) {
 			publish := inFlight(s, 1)
 			s.Cut()
 			s.Accept()
-			resent(s, resendsPublish[1], publish, "PUBLISH")
+			resent(s, resendsPublish[1], publish, testserver.Awaited{Type: wire.PUBLISH})
 		}))
 
 	It("retransmits messages of both QoS levels in their original order", c.id("4.6/resend-order/mixed"),
@@ -113,8 +113,8 @@ func sendingCutAt(c suite, qos byte) {
 		c.cites(resendsPublish[qos], judge.DupOnResend, judge.SameID, judge.StoresSession), session,
 		c.play(func(s *server) {
 			publish := inFlight(s, qos)
-			resent(s, resendsPublish[qos], publish, "PUBLISH")
-			resent(s, resendsPublish[qos], publish, "PUBLISH")
+			resent(s, resendsPublish[qos], publish, testserver.Awaited{Type: wire.PUBLISH})
+			resent(s, resendsPublish[qos], publish, testserver.Awaited{Type: wire.PUBLISH})
 		}))
 
 	It(fmt.Sprintf("retransmits QoS %d messages in their original order", qos),
@@ -124,7 +124,7 @@ func sendingCutAt(c suite, qos byte) {
 			s.Cut()
 			connack := s.Resume(nil)
 			for _, publish := range several {
-				s.Collect(resendDebt(s, resendsPublish[qos], publish, connack, "PUBLISH"))
+				s.Collect(resendDebt(s, resendsPublish[qos], publish, connack, testserver.Awaited{Type: wire.PUBLISH}))
 			}
 		}))
 
@@ -153,13 +153,13 @@ func released(s *server) event {
 
 // resent cuts the connection, resumes the Session, and waits for the client to continue a message. The judge
 // decides whether it does so with the right packet.
-func resent(s *server, r rule, publish event, packet string) {
+func resent(s *server, r rule, publish event, packet testserver.Awaited) {
 	s.Cut()
 	s.Collect(resendDebt(s, r, publish, s.Resume(withheld), packet))
 	s.Pause()
 }
 
-func resendDebt(s *server, r rule, publish, connack event, packet string) testserver.Debt {
+func resendDebt(s *server, r rule, publish, connack event, packet testserver.Awaited) testserver.Debt {
 	if !s.IsEcho(publish) || s.MayBeBlocked() {
 		r = r.InDoubt() // a device may have been restarted
 	}
@@ -169,8 +169,8 @@ func resendDebt(s *server, r rule, publish, connack event, packet string) testse
 		return sameMessage || testserver.Acknowledges(wire.PUBREL, publish)(e)
 	}
 	return testserver.Debt{
-		Rule: r, Expected: "the client retransmits an unacknowledged " + packet + " when it resumes its Session",
-		Packet: fmt.Sprintf("%s for id %d", packet, id), Match: continues,
+		Rule: r, Expected: "the client retransmits an unacknowledged " + packet.String() + " when it resumes its Session",
+		Packet: packet.ForID(id), Match: continues,
 		Triggers: []event{publish, connack}, Wait: 2 * s.Timeout,
 	}
 }

@@ -341,7 +341,7 @@ func TestStandingChecksOfAConnection(t *testing.T) {
 	if _, status := c.Take(time.Now().Add(patience), ofType(PINGRESP)); status != Got {
 		t.Fatal(status)
 	}
-	want := []Violation{{Key: "v311/MQTT-2.2.2-1", Seq: 2, Text: "the flag bits of PINGRESP are 0000 and not 0001, but the broker sent PINGRESP",
+	want := []Violation{{Key: "v311/MQTT-2.2.2-1", Seq: 2, Packet: PINGRESP, Text: "the flag bits of PINGRESP are 0000 and not 0001, but the broker sent PINGRESP",
 		Expected: "the flag bits of PINGRESP are 0000 and not 0001", Observed: "the broker sent PINGRESP", Event: c.All()[1].Event}}
 	if got := c.Violations(); !reflect.DeepEqual(got, want) {
 		t.Errorf("%+v, want %+v", got, want)

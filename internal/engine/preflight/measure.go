@@ -201,7 +201,8 @@ func (s *survey) attempt(e experiment, v wire.Version, second bool) (probe.Suppo
 		support, t = try(&s.turn, true)
 	}
 	if found := t.evidence; found != nil && !second {
-		violation := record.Outcome{Verdict: record.Fail, Statement: found.Statement, Marks: found.Marks}
+		violation := record.Outcome{Verdict: record.Fail, Statement: found.Statement, Marks: found.Marks, Identity: found.Identity}
+		violation.Identity.Rule = record.BrokenFeature(string(e.feature))
 		evidence.Of(&s.target).Keep(checkid.Profile(found.Version, string(e.feature)), t.trace, []record.Outcome{violation})
 	}
 	return support, t.evidence

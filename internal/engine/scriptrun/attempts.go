@@ -114,7 +114,7 @@ func (t *test) assertionAttempts(plays []*played, step int) (list []record.Attem
 func hasDeadline(st script.Step) bool { return st.Op == script.Must && st.Want.Within > 0 }
 
 // assertionCause is the cause of a failed assertion.
-const assertionCause = "assertion"
+const assertionCause = record.Assertion
 
 func (t *test) assertionOutcome(p *played, w play.Wait) record.Outcome {
 	st := t.file.Script[w.Step]
@@ -125,12 +125,19 @@ func (t *test) assertionOutcome(p *played, w play.Wait) record.Outcome {
 			o.Observed = "the broker closed the connection"
 		}
 		o.Marks = []wire.Mark{{Event: w.Event, Role: wire.RoleViolation}}
+		o.Identity = record.SignsAt(o.Marks, p.Trace.History().Steps).Identity(record.Assertion)
 		return o
 	}
 	o.Expected = st.ClientName() + " must " + t.describe(st)
 	o.Observed = p.instead(w)
 	o.Absence = !p.arrivedWrong(w)
 	o.Marks = []wire.Mark{{Event: w.Event, Role: wire.RoleMissing, Client: p.connAt(w.Step).Name, Text: t.describe(st)}}
+	if st.Want.Type == fields.Close {
+		o.Marks[0].AwaitsClose = true
+	} else {
+		o.Marks[0].Awaited = st.Want.Type
+	}
+	o.Identity = record.SignsAt(o.Marks, p.Trace.History().Steps).Identity(record.Assertion)
 	return o
 }
 

@@ -298,12 +298,14 @@ func (t *test) trace(p *played, marks []wire.Mark) (list []reports.Event) {
 	p.Trace.Keep(marks...)
 	for _, e := range record.Events(p.Trace) {
 		event := reports.Event{Ms: e.Ms, Client: e.Client, Dir: e.Dir, Type: e.Type, Text: e.Text, Hex: e.Hex, Size: e.Size}
+		event.Note = string(e.Note)
 		var missing []reports.Event
 		for _, m := range marks {
 			switch {
 			case m.Event != e.N || e.N == 0:
 			case m.Role == wire.RoleMissing:
 				note := reports.Event{Ms: e.Ms, Client: m.Client, Dir: "note", Text: t.shown(p, m.Text), Role: reports.RoleMissing}
+				note.Awaited = record.Awaited(m)
 				missing = append(missing, note)
 			case event.Role != reports.RoleViolation:
 				event.Role = reports.Role(m.Role)

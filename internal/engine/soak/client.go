@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -89,6 +90,14 @@ var (
 	errRestored = errors.New("the client closed the connection: a node was killed")
 )
 
+// endingOf tells which side has ended a connection.
+func endingOf(err error) wire.NoteKind {
+	if slices.Contains([]error{errNudged, errSilent, errRestored, errSpoilt}, err) {
+		return wire.NoteClientClose
+	}
+	return wire.NoteServerClose
+}
+
 // serve processes a connection until it ends, and returns how long to stay offline.
 func (c *client) serve(ctx context.Context) time.Duration {
 	r, l := c.run, c.link
@@ -116,7 +125,7 @@ func (c *client) serve(ctx context.Context) time.Duration {
 			return 0
 		}
 		if err != nil {
-			c.ended("", err.Error())
+			c.ended("", endingOf(err), err.Error())
 			l.end(false)
 			if err == errNudged || err == errRestored {
 				return 0
@@ -244,9 +253,10 @@ func (c *client) ping() {
 }
 
 // ended records why the connection ends.
-func (c *client) ended(fault Fault, text string) {
+func (c *client) ended(fault Fault, kind wire.NoteKind, text string) {
 	c.cell.locked(func() {
 		c.left = c.cell.happened(c.link.conn, fault, text)
 		c.link.conn.End = c.left
+		c.link.conn.Ending = kind
 	})
 }

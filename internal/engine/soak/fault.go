@@ -119,13 +119,13 @@ func (c *client) inflict(ctx context.Context) (offline time.Duration, ended bool
 	}
 	switch {
 	case s.fault == ledger.TakeOver, s.fault == ledger.Move && s.reset:
-		c.ended(s.fault, "the client leaves the connection open and takes it over"+unread)
+		c.ended(s.fault, wire.NoteRemark, "the client leaves the connection open and takes it over"+unread)
 		c.displaced = l
 		return 0, true
 	case s.reset:
-		c.ended(s.fault, "the client resets the connection (RST)"+unread)
+		c.ended(s.fault, wire.NoteClientReset, "the client resets the connection (RST)"+unread)
 	default:
-		c.ended(s.fault, "the client closed the connection"+unread)
+		c.ended(s.fault, wire.NoteClientClose, "the client closed the connection"+unread)
 	}
 	l.end(s.reset)
 	return s.pause, true

@@ -268,6 +268,7 @@ func (p *publisher) unanswered(now time.Duration) *ledger.Violation {
 	asked := f.last
 	asked.Role = wire.RoleTrigger
 	missing := ledger.Event{At: now, Conn: asked.Conn, Kind: ledger.Missing, Role: wire.RoleMissing, Bytes: fmt.Appendf(nil, "%s with Packet Identifier %d", f.awaits(), f.packet.ID)}
+	missing.Awaited = f.awaits()
 	return &ledger.Violation{
 		Statement: probe.Prefix(p.version) + "/" + statement, Cause: cause, Times: 1,
 		Expected: fmt.Sprintf("%s is answered with %s", request, f.awaits()),

@@ -16,6 +16,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/protocol"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/causes"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/grade"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -281,6 +282,8 @@ func traceOf(events []ledger.Event, private *wire.Trace) []reports.Event {
 			shown.Dir, shown.Type, shown.Text, shown.Hex, shown.Size = p.Dir, p.Type, p.Text, fmt.Sprintf("%x", p.Bytes), p.Size
 		} else {
 			shown.Text = private.Redact(string(e.Bytes))
+			shown.Note = string(e.NoteKind())
+			shown.Awaited = record.TypeName(e.Awaited)
 		}
 		trace[i] = shown
 	}

@@ -1,9 +1,12 @@
 package testserver
 
 import (
+	"fmt"
+	"strings"
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/verdict/clientjudge"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -11,7 +14,7 @@ import (
 type Debt struct {
 	Rule     clientjudge.Rule
 	Expected string // the duty, as a sentence
-	Packet   string // such as "PUBACK for id 3"
+	Packet   Awaited
 	Match    Match
 	// Triggers have obliged the client. The packet is looked for after the last one, or after the CONNECT if that is
 	// a CONNACK: a client need not wait for it.
@@ -21,6 +24,26 @@ type Debt struct {
 	// Timed tells that the specification sets a time for the packet. Any other packet that is merely late gets a warning.
 	Timed bool
 }
+
+// Awaited describes a packet that may not arrive.
+type Awaited struct {
+	Type   wire.Type
+	Detail string // follows the type, such as "for id 3"
+}
+
+// Two things that checks often wait for.
+var (
+	TheEcho  = Awaited{Type: wire.PUBLISH, Detail: "with the echo"}
+	theClose = Awaited{Detail: "the close of the connection"}
+)
+
+// ForID returns the description with a Packet Identifier.
+func (a Awaited) ForID(id uint16) Awaited {
+	a.Detail = strings.TrimSpace(fmt.Sprintf("%s for id %d", a.Detail, id))
+	return a
+}
+
+func (a Awaited) String() string { return strings.TrimSpace(record.TypeName(a.Type) + " " + a.Detail) }
 
 // Collect returns the packet that the client owes, or ends the check. A missing packet is a violation only if the
 // client still reacts to others: a program that hangs, exits or disconnects may be the application's doing.
@@ -52,7 +75,7 @@ var answersLate = clientjudge.Should("answers-late", "", "")
 
 // probeFurther adds to the violation of a debt what the client does after a further message.
 func (s *Server) probeFurther(d Debt, trigger Event, missing *clientjudge.Violation) {
-	s.needResponse(trigger, d.Packet)
+	s.needResponse(trigger, d.Packet.String())
 	if s.Pause(); d.Timed || len(s.Sent(trigger, d.Match)) == 0 {
 		missing.Observed += ", although the client responded to a further message"
 		return

@@ -80,7 +80,8 @@ func AckDebt(e Event) Debt {
 		d.Rule, due = []clientjudge.Rule{SendsPuback, SendsPubrec}[qos-1], AckOf(qos)
 		d.Expected = fmt.Sprintf("the client answers a PUBLISH at QoS %d with %s", qos, due)
 	}
-	d.Packet, d.Match = fmt.Sprintf("%s for id %d", due, ID(e)), Acknowledges(due, e)
+	d.Packet = Awaited{Type: due}.ForID(ID(e))
+	d.Match = Acknowledges(due, e)
 	return d
 }
 

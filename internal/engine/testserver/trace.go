@@ -114,13 +114,17 @@ func (g *gap) flush(trace []record.Event) []record.Event {
 
 func noteAt(e Event, text string) record.Event {
 	return record.Event{N: e.ID, Ms: float64(e.At.Microseconds()) / 1000, Client: clientjudge.Name(e.Conn), Dir: "note",
-		Text: text}
+		Text: text, Note: wire.NoteRemark}
 }
 
 // event returns what is shown of one event. Its direction is that of MQTT: "send" is from client to server.
 func (r redactor) event(show *wire.Trace, e Event) record.Event {
 	shown := noteAt(e, e.Text)
 	switch {
+	case e.Kind == clientjudge.ClientClosed:
+		shown.Note = wire.NoteClientClose
+	case e.Kind == clientjudge.ServerClosed:
+		shown.Note = wire.NoteServerClose
 	case e.Kind == clientjudge.Opened && slices.Contains(e.Subprotocols, wire.Subprotocol):
 		shown.Text = `WebSocket handshake with the subprotocol "mqtt"`
 	case e.Kind == clientjudge.Opened:
@@ -137,6 +141,9 @@ func (r redactor) event(show *wire.Trace, e Event) record.Event {
 		if e.Kind == clientjudge.FromServer {
 			shown.Dir = "recv"
 		}
+	}
+	if shown.Dir != "note" {
+		shown.Note = ""
 	}
 	return shown
 }

@@ -30,7 +30,7 @@ func (s *Server) GiveUp(format string, args ...any) {
 
 // Violate ends the check with a violation.
 func (s *Server) Violate(x clientjudge.Violation) {
-	s.attempt.Outcomes = append(s.attempt.Outcomes, x.Outcomes(s.Version)...)
+	s.attempt.Outcomes = append(s.attempt.Outcomes, x.Outcomes(s.history)...)
 	panic(ended{})
 }
 
@@ -51,12 +51,12 @@ func (s *Server) Observe(section, name, choice, value string) {
 
 // Missing returns the violation that something, such as "PUBACK for id 3", has not followed the triggers.
 func (s *Server) Missing(
-	rule clientjudge.Rule, expected, what string, waited time.Duration, triggers ...Event,
+	rule clientjudge.Rule, expected string, what Awaited, waited time.Duration, triggers ...Event,
 ) clientjudge.Violation {
 	x := clientjudge.Violation{Rule: rule, Absence: true, Expected: expected, Marks: triggerMarks(triggers)}
 	x.Observed = fmt.Sprintf("no %s arrived within %s", what, waited.Round(100*time.Millisecond))
 	x.Marks = append(x.Marks, wire.Mark{Event: s.Latest().ID, Role: wire.RoleMissing, Client: clientjudge.Name(s.conns),
-		Text: what})
+		Text: what.String(), Awaited: what.Type, AwaitsClose: what == theClose})
 	return x
 }
 
@@ -106,7 +106,7 @@ func (s *Server) NeedConnection() {
 func (s *Server) MustClose(rule clientjudge.Rule, expected string, trigger Event) {
 	s.provocation.refusal = true
 	s.Watch(s.Timeout)
-	open := s.Missing(rule, expected, "the close of the connection", s.Timeout, trigger)
+	open := s.Missing(rule, expected, theClose, s.Timeout, trigger)
 	open.Observed = "the connection was still open after " + s.Timeout.String()
 	s.Otherwise(open).Expect(s.Connected()).To(gomega.BeFalse())
 	if trigger.Invalid && s.Exits() {

@@ -8,6 +8,7 @@ package clientjudge
 import (
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -69,4 +70,24 @@ func Trigger(ids ...wire.EventID) (marks []wire.Mark) {
 		}
 	}
 	return marks
+}
+
+// signsAt reads the marked events. A wrong packet of a client counts as sent, whatever its Reason Code.
+func (h History) signsAt(marks []wire.Mark) (s record.Signs) {
+	for _, m := range marks {
+		var e Event
+		if 0 < m.Event && int(m.Event) <= len(h.Events) {
+			e = h.Events[m.Event-1]
+		}
+		switch {
+		case m.Role == wire.RoleMissing:
+			s.Miss(m)
+		case m.Role == wire.RoleTrigger && e.Kind == FromServer:
+			s.Trigger = record.TypeName(e.Type())
+		case m.Role == wire.RoleViolation:
+			s.Sent = record.TypeName(e.Type())
+			s.Closed = e.Kind == ClientClosed
+		}
+	}
+	return s
 }

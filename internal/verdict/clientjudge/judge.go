@@ -120,7 +120,7 @@ func (j *judge) apply(rules ...Rule) {
 
 func (j *judge) report(x Violation) {
 	if !j.violated[x.Rule] {
-		j.violated[x.Rule], j.outcomes = true, append(j.outcomes, x.Outcomes(j.Version)...)
+		j.violated[x.Rule], j.outcomes = true, append(j.outcomes, x.Outcomes(j.History)...)
 	}
 }
 
@@ -224,7 +224,7 @@ func (j *judge) ended() {
 		return
 	}
 	missing := wire.Mark{Event: j.event.ID, Role: wire.RoleMissing, Client: Name(j.event.Conn),
-		Text: "the close of the connection"}
+		Text: "the close of the connection", AwaitsClose: true}
 	j.report(Violation{
 		Rule: rule, Absence: true, Marks: append(Trigger(j.conn.disconnect.ID), missing),
 		Expected: "the client closes the connection after its DISCONNECT", Observed: "the connection stayed open",

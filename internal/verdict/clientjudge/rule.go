@@ -69,16 +69,17 @@ type Violation struct {
 	Absence bool
 }
 
-// Outcomes returns the violation once for each statement of its rule.
-func (x Violation) Outcomes(v wire.Version) (list []record.Outcome) {
+// Outcomes returns a violation in a history once for each statement of its rule.
+func (x Violation) Outcomes(h History) (list []record.Outcome) {
 	verdict := record.Fail
 	if x.Rule.warning {
 		verdict = record.Warn
 	}
-	for _, key := range x.Rule.Keys(v) {
+	identity := h.signsAt(x.Marks).Identity(x.Rule.Cause)
+	for _, key := range x.Rule.Keys(h.Version) {
 		list = append(list, record.Outcome{
 			Verdict: verdict, Statement: key, Cause: x.Rule.Cause, Marks: x.Marks, Absence: x.Absence,
-			Expected: x.Expected, Observed: x.Observed + x.Rule.doubt,
+			Expected: x.Expected, Observed: x.Observed + x.Rule.doubt, Identity: identity,
 		})
 	}
 	return list

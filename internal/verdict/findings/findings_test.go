@@ -17,6 +17,7 @@ func TestAFindingHoldsOnlyChecksWithItsConditions(t *testing.T) {
 		loses    = "The broker does not deliver messages to a matching subscription"
 	)
 	window := func(n uint32) wire.Property { return wire.Property{ID: wire.ReceiveMaximum, Int: n} }
+	qos2 := wire.Publish{QoS: 2, ID: 1, Topic: "t"}
 	contentType := wire.Property{ID: wire.ContentType, Str: "text"}
 	withWill := wire.Connect{ClientID: "w", Will: &wire.Will{Topic: "t", Payload: []byte("will"), Properties: wire.Properties{contentType}}}
 	bareWill := subscribed().send("w", withWill).trigger().receive("sub", message(1, "will")).wrong()
@@ -76,6 +77,19 @@ func TestAFindingHoldsOnlyChecksWithItsConditions(t *testing.T) {
 			[]string{
 				"expiry-interval-wrong [0] The broker forwards messages with the wrong Message Expiry Interval",
 				"v5-3.1.3.2-will-properties-forwarded-omits [1] The broker does not send CONNACK (3.1.3.2-will-properties-forwarded)",
+			},
+		},
+		{
+			"a refused retransmission does not explain a forgotten Packet Identifier",
+			[]Violation{
+				subscribed().send("pub", qos2).send("pub", qos2).trigger().missing("pub", "PUBREC").fails("v5/MQTT-4.3.3-10", "twice"),
+				subscribed().send("pub", qos2).send("pub", wire.Ack{Type: wire.PUBREL, ID: 1}).trigger().
+					receive("pub", wire.Ack{Type: wire.PUBCOMP, ID: 1, Code: 0x92}).wrong().fails("v5/MQTT-4.3.3-10", "once"),
+			},
+			[]string{
+				"qos2-retransmission-refused [0] The broker does not answer a retransmitted QoS 2 PUBLISH with a successful " +
+					"PUBREC after the client has sent the same PUBLISH twice",
+				"v5-MQTT-4.3.3-10-refuses [1] The broker answers PUBREL with PUBCOMP 0x92 Packet Identifier not found (MQTT-4.3.3-10)",
 			},
 		},
 		{
@@ -164,6 +178,11 @@ func TestATitleIsTrueOfItsTrace(t *testing.T) {
 				receive("again", message(1, "a")).receive("again", message(2, "b")).send("again", ack(wire.PUBACK, 2, 0)).
 				receive("again", message(3, "c")).wrong(),
 			"retransmits a message with another Packet Identifier when a Session is resumed",
+		},
+		{
+			"another check's message is no fault of matching", "v5/MQTT-3.3.2-3",
+			subscribed().receive("sub", wire.Publish{Topic: "other", Payload: "leak"}).wrong(),
+			"delivers messages to a client that has not subscribed to them",
 		},
 		{
 			"silence is no acceptance", "v5/MQTT-3.6.1-1",

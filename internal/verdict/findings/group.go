@@ -51,16 +51,11 @@ func (o *offence) origin(all []*offence) (found *offence) {
 	}
 	for _, other := range all {
 		fits := other.Statement == o.FollowsFrom && other.FollowsFrom == "" && other.Fails
-		if fits && !other.wouldHide(o) && (found == nil || other.Check == o.Check) {
+		if fits && (found == nil || other.Check == o.Check) {
 			found = other
 		}
 	}
 	return found
-}
-
-// wouldHide tells whether another check shows a specific fault, which the title of this offence would not mention.
-func (o *offence) wouldHide(follower *offence) bool {
-	return !o.coarse && o.cause.plain && !follower.cause.vague && o.Check != follower.Check
 }
 
 // byCause returns a cluster for each cause.
@@ -125,9 +120,12 @@ func (c *cause) mayExplain(o *offence) bool {
 	return o.cause.category == c.category && slices.Contains(c.acts, string(o.act))
 }
 
-// excludes tells whether the cause is a wrong delivery and the offence a refused request. They may concern the
-// same statement, but they are not the same fault.
+// excludes tells whether an offence cannot have the cause, even if it violates the same statement: its trace
+// contradicts the title, or the cause is a wrong delivery and the offence a refused request.
 func (c *cause) excludes(o *offence) bool {
+	if slices.ContainsFunc(c.unless, o.shows) {
+		return true
+	}
 	unanswered := o.act == record.Omits && o.trigger != "" && requestOf[o.missing] == o.trigger
 	refused := o.act == record.Closes || o.act == record.Refuses || unanswered
 	return !o.coarse && c.category == WrongDelivery && refused

@@ -1,14 +1,19 @@
 package findings
 
-import "github.com/mqttcheck/mqttcheck/internal/verdict/dissect"
+import (
+	"github.com/mqttcheck/mqttcheck/internal/verdict/dissect"
+	"github.com/mqttcheck/mqttcheck/specs/wire"
+)
 
-// objections are the circumstances that make the title of a row in causes.tsv untrue.
+// objections are the circumstances that make the title of a row in causes.tsv untrue. They rule out that row
+// with "unless:", or select a better row with "@".
 var objections = map[string]func(history) bool{
 	"single-publish":     func(h history) bool { return !h.repeats("PUBLISH", "Packet Identifier") },
 	"single-subscribe":   func(h history) bool { return !h.repeats("SUBSCRIBE", "Topic Filter") },
 	"retransmission":     history.isRetransmission,
 	"retained-copy":      history.isRetainedCopy,
 	"renumbered-earlier": history.renumberedEarlier,
+	"foreign-message":    history.isForeign,
 	"server-alias":       func(h history) bool { return h.fault.Value("Topic Alias") != "" },
 }
 
@@ -40,6 +45,12 @@ func (h history) repeats(packetType, field string) bool {
 		}
 	}
 	return false
+}
+
+// isForeign tells whether the fault is a message that no client of the exchange has published.
+func (h history) isForeign() bool {
+	_, published := dissect.Publication(h.rows, h.fault)
+	return h.fault.Role == wire.RoleViolation && !published
 }
 
 // isRetransmission tells whether the fault is a message that was in flight when its Session was resumed.

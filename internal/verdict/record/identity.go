@@ -11,7 +11,7 @@ import (
 type Identity struct {
 	// Rule is the cause that a judge names, [PacketFormat], [BrokenFeature] or a kind of assertion.
 	Rule string `json:"rule"`
-	// Act is empty if the violation has no marks.
+	// Act is empty if the marks show neither a packet nor a close.
 	Act Act `json:"act,omitempty"`
 	// Packet is a packet type, such as "PUBLISH". The act says of which packet.
 	Packet string `json:"packet,omitempty"`

@@ -14,8 +14,9 @@ type Conn struct {
 	Client  string // the name of its client, as in Member
 	Name    string
 	Version wire.Version
-	Opening []Event // CONNECT and CONNACK
-	End     Event   // why it ended, once it has
+	Opening []Event       // CONNECT and CONNACK
+	End     Event         // why it ended, once it has
+	Ending  wire.NoteKind // the kind of End
 }
 
 // Kind is what an Event is.
@@ -44,12 +45,13 @@ const (
 
 // Event is a packet, or something that happened. No two have the same time.
 type Event struct {
-	At    time.Duration
-	Conn  *Conn // nil for what happened to the broker
-	Bytes []byte
-	Kind  Kind
-	Fault Fault // of a note
-	Role  wire.Role
+	At      time.Duration
+	Conn    *Conn // nil for what happened to the broker
+	Bytes   []byte
+	Kind    Kind
+	Awaited wire.Type // of a Missing event
+	Fault   Fault     // of a note
+	Role    wire.Role
 }
 
 func (e Event) as(role wire.Role) Event {
@@ -233,4 +235,17 @@ func Trace(events ...Event) []Event {
 	}
 	slices.SortStableFunc(events, func(a, b Event) int { return cmp.Or(cmp.Compare(a.At, b.At), cmp.Compare(a.Kind, b.Kind)) })
 	return slices.CompactFunc(events, func(a, b Event) bool { return a.At == b.At && a.Kind == b.Kind })
+}
+
+// NoteKind returns what a note stands for, or "" for any other event.
+func (e Event) NoteKind() wire.NoteKind {
+	switch {
+	case e.Kind != Note:
+		return ""
+	case e.Conn == nil:
+		return wire.NoteRestart
+	case e.At == e.Conn.End.At:
+		return e.Conn.Ending
+	}
+	return wire.NoteRemark
 }

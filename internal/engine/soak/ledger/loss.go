@@ -141,6 +141,7 @@ func (t *Topic) lost(audience int, m *message, now time.Duration) {
 		observed += "; nothing that was published since the restart has arrived, although the Session was present"
 	}
 	missing := Event{At: max(until, ack.At), Conn: conn, Kind: Missing, Bytes: []byte("PUBLISH with " + t.named(m.ID)), Role: wire.RoleMissing}
+	missing.Awaited = wire.PUBLISH
 	t.report(t.lossRule(audience, m), to.members[0].Version, func(v *Violation) {
 		v.Expected = fmt.Sprintf("%s, published at QoS %d, reaches %s%s", t.named(m.ID), qos, reaches, words.Quote(filter))
 		v.Observed, v.Trace = observed, t.evidence(m, to.members, until, append(marks, ack, missing)...)
