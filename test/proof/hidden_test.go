@@ -21,13 +21,18 @@ func TestADroppedAttemptIsFound(t *testing.T) {
 		Conditions: record.Conditions{Void: true, Obstacle: record.BrokerFull, Why: "the broker was full"},
 		Outcomes:   []record.Outcome{{Verdict: record.Fail, Cause: "planted", Absence: true}},
 	}
+	planted.Number = 1
+	run.Received = 1
 	whole := run
 	whole.Attempts = append(slices.Clip(run.Attempts), planted)
 	if problems := hidden.In(whole, resultOfRecord(whole)); len(problems) > 0 {
 		t.Errorf("with the attempt: %q", problems)
 	}
 	if problems := hidden.In(whole, resultOfRecord(run)); len(problems) != 1 {
-		t.Errorf("without the attempt: %q, want one problem", problems)
+		t.Errorf("dropped by the grader: %q, want one problem", problems)
+	}
+	if problems := hidden.In(run, resultOfRecord(run)); len(problems) != 1 {
+		t.Errorf("dropped by the scheduler: %q, want one problem", problems)
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/mqttcheck/mqttcheck/internal/engine/supervisor"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/hidden"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/grade"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
@@ -46,6 +47,9 @@ func conduct(ctx context.Context, t *testing.T, c *coordinator, procs int, check
 	specs := grade.Run(c.run(ctx, checks).Record, grade.Options{}).Attempts
 	if progress.done != len(specs) {
 		t.Errorf("the progress counts %d checks, and %d have a result", progress.done, len(specs))
+	}
+	for _, problem := range hidden.Dropped(c.ledger.recorded) {
+		t.Error(problem)
 	}
 	var out []string
 	for _, r := range specs {

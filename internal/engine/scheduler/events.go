@@ -75,6 +75,8 @@ func (c *coordinator) reported(w *worker, name string, r record.Attempt, exchang
 	if w.scenario != "" {
 		r = c.ledger.scenarioReport(c.ledger.checks[name], r)
 	}
+	c.ledger.recorded.Received++
+	r.Number = c.ledger.recorded.Received
 	delete(w.pending, name)
 	w.current = ""
 	if r.Played.Unplayed > 0 && w.plays > 0 && time.Since(w.began) >= w.plays {

@@ -35,7 +35,21 @@ func In(run record.Run, result reports.Result) []string {
 			s.report("the broker had an outage (%s: %s)", o.Kind, o.Observed)
 		}
 	}
-	return s.problems
+	return append(s.problems, Dropped(run)...)
+}
+
+// Dropped returns a line for each attempt that the scheduler has received and has not recorded.
+func Dropped(run record.Run) (problems []string) {
+	recorded := map[int]bool{}
+	for _, a := range run.Attempts {
+		recorded[a.Number] = true
+	}
+	for n := 1; n <= run.Received; n++ {
+		if !recorded[n] {
+			problems = append(problems, fmt.Sprintf("hidden: attempt %d of %d is not in the record", n, run.Received))
+		}
+	}
+	return problems
 }
 
 type search struct {

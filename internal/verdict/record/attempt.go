@@ -33,6 +33,8 @@ type Attempt struct {
 	Check
 	Conditions
 	Duration time.Duration `json:"duration"`
+	// Number counts the attempts of a broker's checks as they arrive, from 1, so that a test can find a gap.
+	Number int `json:"number,omitempty"`
 	// Interrupted tells that the check was stopped before its end.
 	Interrupted bool `json:"interrupted,omitempty"`
 	// Exit is set if the client under test has exited.

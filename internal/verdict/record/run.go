@@ -14,7 +14,9 @@ type Run struct {
 	// Attempts are in the order in which they ended. None is left out.
 	Attempts []Attempt `json:"attempts"`
 	Outages  []Outage  `json:"outages,omitempty"`
-	Trials   []Trial   `json:"trials,omitempty"`
+	// Received is how many attempts the child processes have sent. See Attempt.Number.
+	Received int     `json:"received,omitempty"`
+	Trials   []Trial `json:"trials,omitempty"`
 	// Reductions are those of the checks that lead the new failures.
 	Reductions []Reduction `json:"reductions,omitempty"`
 	// Leftovers are those of all attempts and trials.
