@@ -2,7 +2,20 @@
 // broker. It replays the failing check's history as a script, leaves out steps and fields while the judge
 // sees the same violation, and ends the script with an assertion. It changes no verdict.
 //
+// One of three oracles decides whether an edit has kept the fault:
+//
+//   - The judge, if it or a packet rule sees the violation. All edits are allowed that leave the clients valid.
+//   - An assertion that the broker fails and the reference broker passes, if only the check sees the violation.
+//     This lets a script drift into permitted behaviour, such as a loss at QoS 0. So only whole connections, pings
+//     and short pauses are removed, unless the assertion is "must close".
+//   - A failed control round trip, if the broker has died and can be restarted. Edits are tried one at a time.
+//
+// Otherwise the reference brokers only help to word an assertion and to veto it. The suite may not import them,
+// so the command passes them in with embedded.CheckScripts.
+//
 // Reductions run beside the checks until those need the broker to themselves, and go on after the last check.
+// An exchange with a root wildcard or a fixed name waits until nothing else runs. The number of plays is bounded,
+// and a reduction that is unfinished three minutes after the last check is given up.
 package reduce
 
 import (

@@ -1,6 +1,14 @@
 // Package soak tests the delivery guarantees of a broker under load and faults. Clients
 // publish numbered messages to plain and shared subscriptions while their connections are
 // cut, taken over, stalled and moved. Package ledger judges what is delivered.
+//
+// A subscriber has a plain or shared subscription for each of its two topics, and each payload ends with a checksum.
+// A connection is cut at a chosen packet: before the client reads it, or before, within or after the answer.
+//
+// A restart would excuse a message that was lost before it. Without --expect durable, a restart is therefore delayed
+// while a message is older than the timeout. The load pauses when a missing message delays a restart or is five
+// timeouts old, and the queues drain. When the message has arrived or counts as lost, the load goes on, and a
+// subscriber that got no later message subscribes again. Further losses of the same kind count after one timeout.
 package soak
 
 import (

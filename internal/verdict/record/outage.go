@@ -17,7 +17,7 @@ const (
 	OutageInterrupted = "interrupted" // it closed an idle connection or refused a connection, and served at once
 )
 
-// The rules that excuse an outage. docs/grading.md describes them.
+// The rules that excuse an outage. docs/contributing/grading.md describes them.
 const (
 	BriefOutage     Rule = "brief-outage"
 	ConnectionLimit Rule = "connection-limit"
