@@ -174,7 +174,8 @@ func (r *Result) compareFindings(lines []Known, whole bool) {
 	for _, k := range lines {
 		recurred := false
 		for i, f := range r.Findings {
-			if f.Kind == k.Statement && (k.Check == "" || slices.Contains(f.Checks, k.Check)) {
+			// Earlier releases blamed the last check for a stall that needs state from other checks.
+			if f.Kind == k.Statement && (k.Check == "" || len(f.Checks) == 0 || slices.Contains(f.Checks, k.Check)) {
 				r.Findings[i].Known, recurred = true, true
 				r.Findings[i].KnownReason = cmp.Or(f.KnownReason, k.Reason)
 			}

@@ -3,6 +3,7 @@ package probe
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -151,7 +152,7 @@ func (w *witness) told() string {
 func (b *Broker) strayViolation(topic string) record.Outcome {
 	observed := fmt.Sprintf("a client whose only subscription is to another topic received a message on %q", topic)
 	b.spec.trace.Note("witness", "%s", observed)
-	events := b.spec.trace.Events()
+	events := slices.DeleteFunc(b.spec.trace.Events(), func(e wire.Event) bool { return e.Dir != "note" })
 	key := b.Key("MQTT-3.3.2-3")
 	return record.Outcome{
 		Verdict: record.Fail, Statement: key, General: true, Broad: key, Cause: causes.StrayDelivery,

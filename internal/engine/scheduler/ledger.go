@@ -134,6 +134,9 @@ func (l *ledger) scenarioReport(ch Check, r record.Attempt) record.Attempt {
 	}
 	rest, own := r.Split(ch.Wanted)
 	if len(own) == 0 || r.Interrupted || len(r.Faults) > 0 {
+		for _, s := range own {
+			l.setAside(attemptOf(ch, s), record.Experiment, "its process was interrupted")
+		}
 		rest.Check = ch.listed
 		return rest
 	}

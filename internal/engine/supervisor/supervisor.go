@@ -83,13 +83,18 @@ const (
 // connections. Settle returns the fault that lasts, and a death or an interruption that it has seen meanwhile.
 func (b *Broker) Settle(ctx context.Context, wait, grace time.Duration) (lasting, meanwhile *Fault) {
 	start := time.Now()
+	refusals := 0 // in a row
 	// The pauses grow, since a refused CONNECT may count towards a limit too.
 	for pause := firstPause; ; pause = 2 * min(pause, max(grace, firstPause)) {
 		fault := b.Look(ctx, wait)
 		if fault == nil || fault.State == Interrupted {
 			return nil, cmp.Or(meanwhile, fault)
 		}
-		if fault.State == Dead && !b.Watching() && pause > firstPause {
+		refusals++
+		if fault.State != Dead {
+			refusals = 0
+		}
+		if refusals > 1 && !b.Watching() && b.Process == nil {
 			fault.Certain = true // load no longer explains the refusal
 		}
 		if fault.Certain {

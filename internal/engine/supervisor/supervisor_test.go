@@ -59,3 +59,17 @@ func TestABrokerGetsTimeToServeAgain(t *testing.T) {
 		})
 	}
 }
+
+func TestOneRefusedConnectionOfAFullBrokerIsNoDeath(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		answers := []*Fault{{State: Refusing}, {State: Dead}, nil}
+		b := Broker{Control: func(context.Context, time.Duration) *Fault {
+			next := answers[0]
+			answers = answers[1:]
+			return next
+		}}
+		if lasting, meanwhile := b.Settle(t.Context(), time.Minute, 2*time.Second); lasting != nil || meanwhile != nil {
+			t.Errorf("%+v lasts, with %+v meanwhile", lasting, meanwhile)
+		}
+	})
+}

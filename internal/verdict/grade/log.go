@@ -51,6 +51,9 @@ func (l *Log) Add(a record.Attempt) bool {
 		l.byID[a.ID] = e
 	case a.AfterLimit:
 		e.counting.Conditions = record.Conditions{Obstacle: record.BrokerFull, Why: "the broker was at one of its limits"}
+		if a.Obstacle == record.RunEnded || a.Obstacle == record.ChildFailed { // nothing has shown that the limit was the cause
+			e.counting.Conditions = a.Conditions
+		}
 		e.others = append(e.others, obstructed(e.counting))
 	case a.Obstacle == record.LaterIncident: // it has the facts of the counting attempt once more
 		if Alone(e.counting, false) != record.Pass {

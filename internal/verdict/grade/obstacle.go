@@ -4,6 +4,7 @@ import (
 	"encoding/hex"
 	"slices"
 
+	"github.com/mqttcheck/mqttcheck/internal/verdict/causes"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -63,11 +64,14 @@ func without(a record.Attempt, drop func(record.Outcome) bool) record.Attempt {
 // provedDespiteObstacle tells whether a packet shows a violation that the obstacle of its attempt cannot have caused.
 func provedDespiteObstacle(a *record.Attempt, o record.Outcome) bool {
 	proof := violatingEvent(a.Trace, o.Marks)
-	if o.Absence || proof.N == 0 || proof.Dir == "note" {
+	if o.Absence || proof.N == 0 {
 		return false
 	}
-	if o.Cause == record.PacketFormat {
+	if o.Cause == record.PacketFormat || o.Cause == causes.StrayDelivery {
 		return true
+	}
+	if proof.Dir == "note" { // such as a close
+		return false
 	}
 	upToProof := a.Trace[:slices.Index(a.Trace, proof)+1]
 	switch a.Obstacle {
@@ -75,10 +79,11 @@ func provedDespiteObstacle(a *record.Attempt, o record.Outcome) bool {
 		return true
 	case record.TooFewPermits: // the waits have changed the times that the check relies on
 		return false
-	case record.BrokerRestarted:
-		if !sameProcess(upToProof) {
-			return false
-		}
+	}
+	// Behind a proxy, a restart looks like a broker that is full or slow. A lost Session explains these answers.
+	mayBeLostState := harmOf(a, o)&(wrongSession|wrongGrant|wrongAnswer) != 0
+	if (mayBeLostState || a.Obstacle == record.BrokerRestarted) && !sameProcess(upToProof) {
+		return false
 	}
 	// A broker that is full or shuts down may refuse requests, and may end connections and publish their wills.
 	mayBeWill := slices.Contains(a.Traits, "will") && harmOf(a, o)&undueMessage != 0

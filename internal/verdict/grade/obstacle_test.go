@@ -38,10 +38,11 @@ func TestWhatAnObstacleExplainsIsExcused(t *testing.T) {
 		outcome  record.Outcome
 		trace    []record.Event
 	}{
-		"a refusal":        {record.BrokerFull, wrong(ping), []record.Event{connack(1, "a", "97")}},
-		"a missing packet": {record.BrokerDied, missing(ping, wire.PINGRESP), nil},
-		"a close":          {record.BrokerDied, wrong(ping), []record.Event{{N: 1, Dir: "note"}}},
-		"a lost Session":   {record.BrokerRestarted, wrong(ping), []record.Event{connack(2, "a", "00"), connack(1, "b", "00")}},
+		"a refusal":                {record.BrokerFull, wrong(ping), []record.Event{connack(1, "a", "97")}},
+		"a missing packet":         {record.BrokerDied, missing(ping, wire.PINGRESP), nil},
+		"a restart behind a proxy": {record.BrokerFull, wrong(ping), []record.Event{connack(2, "a", "00"), connack(1, "b", "00")}},
+		"a close":                  {record.BrokerDied, wrong(ping), []record.Event{{N: 1, Dir: "note"}}},
+		"a lost Session":           {record.BrokerRestarted, wrong(ping), []record.Event{connack(2, "a", "00"), connack(1, "b", "00")}},
 	} {
 		a := attempt(handWritten, "", c.outcome)
 		a.Trace = c.trace
@@ -80,5 +81,15 @@ func TestAnotherFaultConfirmsNoAbsence(t *testing.T) {
 	second.Outcomes[0].Cause = "another assertion"
 	if got, _ := verdictOf(ping, attempt(handWritten, "", missing(ping, wire.PINGRESP)), second); got != record.Inconclusive {
 		t.Errorf("the statement is %s", got)
+	}
+}
+
+func TestALimitExcusesAnAbsenceOnlyAfterARepeat(t *testing.T) {
+	for obstacle, want := range map[record.Obstacle]record.Verdict{"": record.Pass, record.RunEnded: record.Inconclusive} {
+		second := attempt(handWritten, "")
+		second.Conditions = record.Conditions{Repeat: true, AfterLimit: true, Obstacle: obstacle}
+		if got, _ := verdictOf(ping, attempt(handWritten, "", missing(ping, wire.PINGRESP)), second); got != want {
+			t.Errorf("obstacle %q: %s, want %s", obstacle, got, want)
+		}
 	}
 }

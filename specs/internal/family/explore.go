@@ -174,7 +174,9 @@ func (e *explorer) play(t *ticket, r *result) {
 		e.playPaced(t, r)
 		if roomy && slices.ContainsFunc(r.violations, missesRetained) && e.smallStore(t) {
 			r.setAside(missesRetained, record.Excuse{Rule: record.StoreLimit, Why: "the store of retained messages may have been full"})
-			e.playPaced(t, r)
+			if !slices.ContainsFunc(r.violations, provedFailure) { // a second play might not show that again
+				e.playPaced(t, r)
+			}
 		}
 		switch {
 		case len(r.violations) > 0:
@@ -190,6 +192,8 @@ func (e *explorer) play(t *ticket, r *result) {
 		}
 	}
 }
+
+func provedFailure(o probe.Outcome) bool { return o.Verdict == "fail" && !o.Absence }
 
 // playPaced plays a scenario quickly, and again with pauses if only that can tell.
 func (e *explorer) playPaced(t *ticket, r *result) {

@@ -112,18 +112,18 @@ func (e *explorer) restart(crossings []*crossing) error {
 	return wait(paceOf(e.b.Target))
 }
 
-// assess keeps the violations that the restart has caused, and sets aside all others: the
-// families without a restart report those.
+// assess keeps malformed packets and the violations that the restart has caused. It sets aside all
+// others: the families without a restart report those.
 func (e *explorer) assess(o *outage) Survival {
 	survival := Survival{Err: o.err}
 	slices.SortFunc(o.crossings, func(a, b *crossing) int { return simpler(a.scenario, b.scenario) })
 	caused := e.causedByRestart(o.crossings)
 	for _, r := range e.results {
 		if !caused[r] && len(r.violations) > 0 {
-			r.setAside(anyViolation, record.Excuse{
+			r.setAside(ofState, record.Excuse{
 				Rule: record.NotCausedByRestart, Why: "it is not shown to need a restart, and other families test the rule",
 			})
-			if r.ending == violated {
+			if r.ending == violated && len(r.violations) == 0 {
 				r.stop = stop{blocked, "the scenario fails without a restart too"}
 			}
 		}
