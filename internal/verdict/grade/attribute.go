@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
+	"github.com/mqttcheck/mqttcheck/specs/checkid"
 )
 
 // attribute decides which statements the general violations fail. It never withdraws one.
@@ -36,6 +37,41 @@ func (g grading) attribute() {
 		d.attribute(cmp.Or(d.FollowsFrom, causeOf(d, faults)), reduced)
 		if d.FollowsFrom == "" && d.Verdict == record.Fail {
 			faults = append(faults, faultOf(d))
+		}
+	}
+	for _, v := range open {
+		if slices.Contains(v.Rules, CommonCause) {
+			g.doubtUnexplained(v.Decision, faults)
+		}
+	}
+}
+
+// doubtUnexplained is for a scenario that another failure explains. Its family reports no further scenario with the
+// same violation. If that failure does not explain one of those, the statement cannot pass.
+func (g grading) doubtUnexplained(d *Decision, faults []fault) {
+	family, _ := checkid.FamilySpec(d.Check.ID)
+	same := func(o record.Outcome) bool {
+		return o.Accuses() && o.Statement == d.seen.Statement && o.Cause == d.Cause
+	}
+	for _, s := range g.sheets {
+		if s.ID != family || s.role != counting {
+			continue
+		}
+		for _, c := range s.Cases {
+			if c.Traits == nil || !slices.ContainsFunc(c.Violations, same) {
+				continue
+			}
+			history := &record.Attempt{Traits: c.Traits, Trace: d.Evidence.Trace}
+			if causeOf(&Decision{Outcome: d.seen, Evidence: history}, faults) != "" {
+				continue
+			}
+			doubt := s.decision(record.Outcome{
+				Verdict: record.Inconclusive, Statement: d.seen.Statement, Cause: d.Cause, Rules: []record.Rule{SecondRun},
+				Reason: "not confirmed: " + c.ID + " shows a violation; select that scenario to get a verdict",
+			})
+			doubt.doubts = []string{doubt.Statement}
+			s.unreported = append(s.unreported, doubt)
+			return
 		}
 	}
 }

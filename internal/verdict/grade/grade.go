@@ -105,6 +105,8 @@ type sheet struct {
 	// own are the decisions on the check's outcomes. judged and format are those on what the judge
 	// and the packet rules found beside them.
 	own, judged, format []*Decision
+	// unreported are the doubts about scenarios of a family that are recorded only as cases.
+	unreported []*Decision
 	// tagged are the violations that have an excuse.
 	tagged []record.Outcome
 }

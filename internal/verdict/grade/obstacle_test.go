@@ -93,3 +93,17 @@ func TestALimitExcusesAnAbsenceOnlyAfterARepeat(t *testing.T) {
 		}
 	}
 }
+
+func TestAnExplainedScenarioDoesNotStandForAnUnexplainedOne(t *testing.T) {
+	losesWithAlias := attempt(handWritten, "alias", missing(loss, wire.PUBLISH))
+	reported := attempt(scenario, "will alias", lostWill)
+	for trait, want := range map[string]record.Verdict{"alias": record.Pass, "window": record.Inconclusive} {
+		family := attempt("v5/journey/live", "")
+		family.Cases = []record.Case{{
+			ID: "v5/journey/live/y", Violations: []record.Outcome{lostWill}, Traits: []string{"v5", "will", trait},
+		}}
+		if got, _ := verdictOf(will, losesWithAlias, reported, family); got != want {
+			t.Errorf("beside a scenario with the trait %s: %s, want %s", trait, got, want)
+		}
+	}
+}

@@ -107,7 +107,7 @@ func (f files) addTrials(sheets []*sheet) {
 // addDoubts files each unconfirmed violation under the statements that would otherwise not show it.
 func (f files) addDoubts(sheets []*sheet) {
 	for _, s := range sheets {
-		for _, d := range s.decisions() {
+		for _, d := range append(s.decisions(), s.unreported...) {
 			for _, key := range d.doubts {
 				shows := func(other Decision) bool { return other.Verdict.IsViolation() || slices.Contains(other.doubts, key) }
 				if slices.ContainsFunc(f.own[key], shows) {

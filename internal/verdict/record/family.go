@@ -19,6 +19,8 @@ type Case struct {
 	Verdict Verdict `json:"verdict"`
 	// Violations are those of all its plays, without texts and marks.
 	Violations []Outcome `json:"violations,omitempty"`
+	// Traits are set if the scenario fails and none of its parts does. See judge.Traits.
+	Traits []string `json:"traits,omitempty"`
 }
 
 // Selection tells whether the user has selected a statement for the scenario with an id.

@@ -12,10 +12,16 @@ import (
 func (e *explorer) cases() []record.Case {
 	spec := e.SpecID(e.b.Version)
 	list := make([]record.Case, 0, len(e.results))
+	failing := slices.DeleteFunc(slices.Collect(maps.Values(e.results)), func(r *result) bool { return r.ending != violated })
 	for _, levels := range slices.Sorted(maps.Keys(e.results)) {
 		r := e.results[levels]
 		violations := slices.Concat(r.earlier, brief(r.violations, record.Excuse{}))
-		list = append(list, record.Case{ID: spec + "/" + levels, Verdict: r.verdict(), Violations: violations})
+		c := record.Case{ID: spec + "/" + levels, Verdict: r.verdict(), Violations: violations}
+		isPart := func(other *result) bool { return other != r && r.contains(other.scenario) }
+		if r.ending == violated && !r.long() && !r.unfinished.Load() && !slices.ContainsFunc(failing, isPart) {
+			c.Traits = r.report.Traits
+		}
+		list = append(list, c)
 	}
 	return list
 }
