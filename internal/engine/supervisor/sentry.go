@@ -45,10 +45,20 @@ func (b *Broker) StopWatching() {
 	b.sentries = nil
 }
 
+// closeSpread is how far apart the connections of a dying broker may end.
+const closeSpread = 100 * time.Millisecond
+
 // MakeRoom stops watching a broker that is full. A dying broker rejects clients too, so the watch goes on
-// if an idle client has lost its connection.
+// if an idle client loses its connection at about the same time.
 func (b *Broker) MakeRoom() {
+	deadline := time.Now().Add(closeSpread)
 	for _, s := range b.sentries {
+		if s.done != nil {
+			select {
+			case <-s.client.Load().Ended:
+			case <-time.After(time.Until(deadline)):
+			}
+		}
 		s.collect()
 		if s.closed {
 			return
