@@ -69,7 +69,7 @@ type Violation struct {
 	// Cause names the rule of the model. It is the same in both versions, and stable.
 	Cause string
 	// Identity is the Cause, with what the server did and the type of the packet concerned.
-	Identity record.Identity
+	Identity Identity
 	// Client is the name of the connection on which it showed.
 	Client string
 	// Expected and Observed are sentences with the values.
@@ -88,6 +88,12 @@ type Violation struct {
 	// where something is missing.
 	Marks []wire.Mark
 }
+
+// Identity is the kind of a violation: its rule, its act and the type of its packet.
+type Identity = record.Identity
+
+// Act is what the server did wrong: "sends", "omits", "refuses", "closes" or "accepts".
+type Act = record.Act
 
 // Judge returns the violations in a history: the first of each statement and cause.
 func Judge(h wire.History, p Profile) []Violation {

@@ -13,6 +13,7 @@ import (
 	"github.com/onsi/gomega"
 
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
+	"github.com/mqttcheck/mqttcheck/specs/judge"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -33,7 +34,7 @@ type Outcome struct {
 	// Cause names the rule or the assertion: the same in every check that has it.
 	Cause string `json:"cause,omitempty"`
 	// Identity is the kind of a violation. Unlike the Cause of an assertion, it is the same in every release.
-	Identity record.Identity `json:"identity,omitzero"`
+	Identity judge.Identity `json:"identity,omitzero"`
 	// General tells that the behaviour is wrong, but that the violation of a more exact
 	// statement could explain it.
 	General bool `json:"general,omitempty"`
