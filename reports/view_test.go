@@ -131,7 +131,8 @@ func TestAReleasedTraceGetsDistinctConnections(t *testing.T) {
 
 	v := newView(x.events, "v311/MQTT-3.1.0-2", runNames{}, "")
 
-	if want := []dissect.Conn{{"client", wire.V311}, {"client #2", wire.V5}}; !slices.Equal(v.Conns, want) {
+	want := []dissect.Conn{{Name: "client", Version: wire.V311}, {Name: "client #2", Version: wire.V5}}
+	if !slices.Equal(v.Conns, want) {
 		t.Errorf("got %v, want %v", v.Conns, want)
 	}
 }
