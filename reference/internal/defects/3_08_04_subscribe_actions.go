@@ -42,7 +42,7 @@ var subscribeActionDefects = []Defect{
 		About:  "SUBACK has one code however many filters there are.",
 		Breaks: []string{"v311/MQTT-3.8.4-5", "v311/MQTT-3.8.4-4", "v5/MQTT-3.8.4-6", "v5/MQTT-3.8.4-5"},
 		apply: func(f *faults) {
-			f.subackCodes = func(codes []packet.ReasonCode) []packet.ReasonCode { return codes[:1] }
+			f.subackCodes = func(codes []packet.ReasonCode) []packet.ReasonCode { return codes[:min(1, len(codes))] }
 		},
 	},
 	{

@@ -104,12 +104,27 @@ func Compose(names []string) (server.Faults, error) {
 		if err != nil {
 			return server.Faults{}, err
 		}
-		earlier := f.Incoming
+		earlier := f.Faults
 		f.Incoming = nil
+		f.Attached = nil
 		d.apply(f)
-		f.Incoming = inTurn(earlier, f.Incoming)
+		f.Incoming = inTurn(earlier.Incoming, f.Incoming)
+		f.Attached = both(earlier.Attached, f.Attached)
 	}
 	return f.compose(), nil
+}
+
+// attached is the seam at which many defects gather the state that their other seams need.
+type attached = server.Edit3[*server.Server, *server.Session, bool]
+
+func both(first, second attached) attached {
+	if first == nil {
+		return second
+	}
+	return func(s *server.Server, se *server.Session, resumed bool) {
+		first(s, se, resumed)
+		second.On(s, se, resumed)
+	}
 }
 
 // incoming is the seam that more defects use than any other.

@@ -9,7 +9,8 @@ import (
 
 // faults is what a defect sets: a seam of the server, or one of the layers below, which
 // compose folds into the general seams. Two defects that set different fields both
-// take effect; of two that set the same field, the later one does.
+// take effect; of two that set the same field, the later one does. Incoming and Attached
+// are the exceptions: Compose runs those of all defects.
 type faults struct {
 	server.Faults
 
