@@ -65,7 +65,7 @@ func Exchange(ctx context.Context, s script.Script, o Oracle) (stages []script.S
 			alone = append(alone, edited(best, e))
 		}
 		if len(stages) > 1 { // a short wait may have shown it by chance
-			delete(r.results, best.Text())
+			delete(r.results, keyOf(best))
 			alone = append(alone, best)
 		}
 		shown := r.play(alone)
@@ -167,7 +167,7 @@ func (r rounds) play(candidates []script.Script) []script.Script {
 	var fresh []int
 	var all sync.WaitGroup
 	for i, s := range candidates {
-		texts[i] = s.Text()
+		texts[i] = keyOf(s)
 		if _, tried := r.results[texts[i]]; tried || len(s) == 0 {
 			continue
 		}
@@ -187,3 +187,6 @@ func (r rounds) play(candidates []script.Script) []script.Script {
 	}
 	return shown
 }
+
+// keyOf identifies a script. Script.Text would do that too, but its search for repeated lines is costly.
+func keyOf(s script.Script) string { return strings.Join(s.Lines(), "\n") }

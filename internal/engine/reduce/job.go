@@ -234,17 +234,20 @@ func (j *job) shown(p *replay.Played, text string) string {
 // memo has a value for each script. It is safe for concurrent use.
 type memo[T any] struct{ values sync.Map }
 
-func (m *memo[T]) put(s script.Script, value T) { m.values.Store(s.Text(), value) }
+// keyOf identifies a script. Script.Text would do that too, but its search for repeated lines is costly.
+func keyOf(s script.Script) string { return strings.Join(s.Lines(), "\n") }
+
+func (m *memo[T]) put(s script.Script, value T) { m.values.Store(keyOf(s), value) }
 
 func (m *memo[T]) get(s script.Script) (value T, found bool) {
-	stored, found := m.values.Load(s.Text())
+	stored, found := m.values.Load(keyOf(s))
 	value, _ = stored.(T)
 	return value, found
 }
 
 // getOr stores a value unless the script has one, and returns that of the script.
 func (m *memo[T]) getOr(s script.Script, value T) T {
-	stored, _ := m.values.LoadOrStore(s.Text(), value)
+	stored, _ := m.values.LoadOrStore(keyOf(s), value)
 	return stored.(T)
 }
 
