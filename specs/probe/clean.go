@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -56,9 +57,12 @@ func (s *spec) clean(b *Broker, deadline time.Time) []leftover {
 	return slices.Compact(left)
 }
 
-// distrust has the clean-up also end the Sessions that should have ended with their connections. It is called after
-// a violation, which may be that the broker keeps them.
-func (s *spec) distrust() {
+// distrustAfter has the clean-up also end the Sessions that should have ended with their connections, if one of
+// the outcomes is a failure. The fault may be that the broker keeps such Sessions.
+func (s *spec) distrustAfter(outcomes []record.Outcome) {
+	if !slices.ContainsFunc(outcomes, func(o record.Outcome) bool { return o.Verdict == record.Fail }) {
+		return
+	}
 	for _, c := range s.clients {
 		if strings.HasPrefix(c.connect.ClientID, c.b.clientIDs()) && c.served() {
 			c.noteSession(c.connect.ClientID)

@@ -209,9 +209,7 @@ func (b *Broker) End() {
 		c.farewell()
 		c.noteAssigned()
 	}
-	if slices.ContainsFunc(found, func(o record.Outcome) bool { return o.Verdict == record.Fail }) {
-		s.distrust()
-	}
+	s.distrustAfter(found)
 	left := s.clean(b, time.Now().Add(cleanBudget))
 	b.keepExchange()
 	s.stages.Wait() // those of an interrupted spec are still cleaning up

@@ -227,7 +227,7 @@ func (s *Stage) Report(outcomes []Outcome) ScenarioReport {
 		recorded = append(recorded, o.recorded())
 	}
 	s.b.keepEvidence(recorded)
-	own.distrust()
+	own.distrustAfter(recorded)
 	hidden, err := json.Marshal(redacted(own.trace, outcomes))
 	if err == nil {
 		err = json.Unmarshal(hidden, &r.Outcomes)

@@ -42,7 +42,13 @@ var alsoViolated = map[string][]string{
 	"will-of-another": {
 		"v311/MQTT-3.1.2-8", "v311/MQTT-3.1.2-10", "v311/MQTT-3.14.4-3", "v5/MQTT-3.1.2-8", "v5/MQTT-3.1.2-10", "v5/MQTT-3.14.4-3",
 	},
-	"will-of-the-last":                   {"v311/MQTT-3.14.4-3", "v5/MQTT-3.1.2-8", "v5/MQTT-3.14.4-3"},
+	// The one will is published again for each client whose connection ends.
+	"will-of-the-last": {
+		"v311/MQTT-3.1.2-10", "v311/MQTT-3.14.4-3", "v5/MQTT-3.1.2-8", "v5/MQTT-3.1.2-10", "v5/MQTT-3.14.4-3",
+	},
+	// The Session is not resumed, and ends with its delayed will. A run charges that if Session Present is 1 anyway.
+	"takeover-always-clean": {"v311/MQTT-3.1.2-4", "v5/MQTT-3.1.2-5", "v5/MQTT-3.1.3-9"},
+
 	"empty-payload-dropped":              {"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"},
 	"queued-has-dup":                     {"v311/MQTT-4.3.2-1", "v311/MQTT-4.3.3-1", "v5/MQTT-4.3.2-2", "v5/MQTT-4.3.3-2"},
 	"in-flight-survives-session":         {"v311/MQTT-3.1.2-6", "v5/MQTT-3.1.2-4"},

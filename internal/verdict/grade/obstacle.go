@@ -1,7 +1,6 @@
 package grade
 
 import (
-	"encoding/hex"
 	"slices"
 
 	"github.com/mqttcheck/mqttcheck/internal/verdict/causes"
@@ -87,7 +86,7 @@ func provedDespiteObstacle(a *record.Attempt, o record.Outcome) bool {
 	}
 	// A broker that is full or shuts down may refuse requests, and may end connections and publish their wills.
 	mayBeWill := slices.Contains(a.Traits, "will") && harmOf(a, o)&undueMessage != 0
-	return !mayBeWill && !slices.ContainsFunc(upToProof, isRefusal)
+	return !mayBeWill && !record.HasRefusal(upToProof)
 }
 
 // sameProcess tells whether the broker cannot have been restarted during some events: at each moment, one of the
@@ -107,26 +106,6 @@ func sameProcess(events []record.Event) bool {
 		covered = max(covered, lastReceived[e.Client])
 	}
 	return true
-}
-
-// isRefusal tells whether an event is a DISCONNECT of the broker, or a packet with a code for a failure.
-func isRefusal(e record.Event) bool {
-	raw, err := hex.DecodeString(e.Hex)
-	if e.Dir != "recv" || err != nil || len(raw) < 2 {
-		return false
-	}
-	body := wire.Body(raw)
-	switch wire.Type(raw[0] >> 4) {
-	case wire.DISCONNECT:
-		return true
-	case wire.CONNACK:
-		return len(body) > 1 && body[1] != 0
-	case wire.PUBACK, wire.PUBREC:
-		return len(body) > 2 && body[2] >= 0x80
-	case wire.SUBACK, wire.UNSUBACK:
-		return len(body) > 2 && slices.Max(body[2:]) >= 0x80
-	}
-	return false
 }
 
 // violatingEvent returns the first event that is marked as the violation, or the zero value.

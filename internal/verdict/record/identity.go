@@ -1,8 +1,6 @@
 package record
 
 import (
-	"slices"
-
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -107,7 +105,7 @@ func SignsAt(marks []wire.Mark, steps []wire.Step) (s Signs) {
 		case m.Role == wire.RoleTrigger, s.Sent != "", s.Closed:
 		case step.Kind == wire.StepReceived:
 			s.Sent = step.Packet.Type.String()
-			s.Refusal = reportsFailure(step.Packet)
+			s.Refusal = reportsFailure(step.Packet.Packet, step.Packet.Raw)
 		default:
 			s.Closed = step.Kind == wire.StepEnded
 		}
@@ -124,16 +122,6 @@ func stepOf(event wire.EventID, steps []wire.Step) wire.Step {
 		}
 	}
 	return wire.Step{}
-}
-
-func reportsFailure(r wire.Received) bool {
-	switch p := r.Packet.(type) {
-	case wire.Connack:
-		return p.Code != 0
-	case wire.Disconnect:
-		return len(r.Raw) > 2 // it has a Reason Code
-	}
-	return slices.ContainsFunc(wire.Codes(r.Packet), func(code byte) bool { return code >= 0x80 })
 }
 
 // MalformedIdentity returns the identity of a violation of the packet rules.
