@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/verdict/grade"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 )
 
 // fuzzFile is what fuzz --json writes, as far as the reports show it.
@@ -35,6 +36,7 @@ type fuzzSummary struct {
 	}
 	Profile, Notes, Suspected []string
 	Ended                     string
+	Leftovers                 []record.Leftover
 }
 
 type fuzzFinding struct {
@@ -86,7 +88,9 @@ func FuzzResult(info RunInfo, summary []byte) (Result, error) {
 		Kind: "fuzz", Done: plural(s.Conversations, "test case", "test cases"), Facts: file.facts(), Notes: s.Notes, Suspected: s.Suspected,
 		Tables: []Table{s.coverage(), s.answers()},
 	}
-	return BuildCampaign(info, c, faults), nil
+	r := BuildCampaign(info, c, faults)
+	r.Leftovers, r.LeftoversOmitted = leftovers(s.Leftovers)
+	return r, nil
 }
 
 func isFuzzSummary(data []byte) bool {

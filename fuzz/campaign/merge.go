@@ -62,6 +62,7 @@ func Sum(dir string, summaries []Summary) Summary {
 		}
 		all.Suspected = append(all.Suspected, s.Suspected...)
 		all.Notes = append(all.Notes, s.Notes...)
+		all.Leftovers = append(all.Leftovers, s.Leftovers...)
 		all.Findings = append(all.Findings, s.Findings...)
 	}
 	for i, cell := range all.Coverage {

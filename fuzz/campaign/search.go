@@ -12,8 +12,6 @@ import (
 	"github.com/mqttcheck/mqttcheck/fuzz/oracle"
 	"github.com/mqttcheck/mqttcheck/fuzz/play"
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
-	"github.com/mqttcheck/mqttcheck/internal/permit"
-	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
 // search plays the corpus and then new test cases, and watches the broker meanwhile.
@@ -146,29 +144,9 @@ func (c *campaign) playAs(ctx context.Context, k generate.Case, prefix string, o
 
 // tidy is oracle.Tidy beside the others.
 func (c *campaign) tidy(ctx context.Context, log *play.Log, prefix string, o oracle.Options) {
-	const tidyTime = 3 * time.Second
-	s := oracle.TidyScript(log, prefix)
-	if len(s) == 0 {
-		return
+	if len(oracle.TidyScript(log, prefix)) > 0 {
+		c.gate.whole(context.WithoutCancel(ctx), func(ctx context.Context) { oracle.Tidy(ctx, log, prefix, o) })
 	}
-	c.gate.whole(context.WithoutCancel(ctx), func(ctx context.Context) {
-		ctx, cancel := context.WithTimeout(ctx, permit.BudgetOf(ctx).Allow(tidyTime))
-		defer cancel()
-		if !allAccepted(play.Play(ctx, s, playing(o))) {
-			c.note("the broker did not confirm every clean-up, so Sessions or retained messages of the campaign may remain")
-		}
-	})
-}
-
-// allAccepted tells whether the broker has given each connection a new Session.
-func allAccepted(log *play.Log) bool {
-	accepted := map[int]bool{}
-	for _, e := range log.Events {
-		if connack, ok := e.Packet.Packet.(wire.Connack); ok && connack.Code == 0 && !connack.SessionPresent() {
-			accepted[e.Conn] = true
-		}
-	}
-	return len(accepted) > 0 && len(accepted) == len(log.Conns)
 }
 
 // looking is how the oracles look on at a test case. Only a finding of the given name is
@@ -176,7 +154,7 @@ func allAccepted(log *play.Log) bool {
 func (c *campaign) looking(patience time.Duration, name string) oracle.Options {
 	o := oracle.Options{
 		Address: c.o.Address, Login: c.o.Login, Patience: patience, Profile: &c.profile, Warnings: c.o.Warnings,
-		Known: func(other string) bool { return other != name },
+		Known: func(other string) bool { return other != name }, Tidied: c.tidied,
 	}
 	if c.process != nil {
 		o.Restart = c.restartInScript

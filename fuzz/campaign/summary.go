@@ -34,6 +34,8 @@ type Summary struct {
 	Ended         string         `json:"ended"` // why it ended before its time
 	// Suspected has keys for the violations that were seen and not confirmed.
 	Suspected []string `json:"suspected,omitempty"`
+	// Leftovers are the Sessions and retained messages whose removal the broker has not confirmed; at most 1,000.
+	Leftovers []Leftover `json:"leftovers,omitempty"`
 
 	cells map[generate.Cell]int
 }

@@ -60,6 +60,9 @@ type Options struct {
 	Known func(name string) bool
 	// Warnings also reports what the specification does not strictly forbid.
 	Warnings bool
+	// Tidied, if set, is told of each Session and retained message that Tidy tries to remove, and whether the
+	// broker has confirmed the removal. The kind is "session" or "retained".
+	Tidied func(kind, name string, removed bool)
 }
 
 // Examine plays a script whose topics begin with the prefix. What did not come

@@ -22,9 +22,36 @@ import (
 func Tidy(ctx context.Context, log *play.Log, prefix string, o Options) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), permit.BudgetOf(ctx).Allow(tidyTime))
 	defer cancel()
-	if s := TidyScript(log, prefix); len(s) > 0 {
-		play.Play(ctx, s, play.Options{Address: o.Address, Login: o.Login, Patience: o.Patience})
+	s := TidyScript(log, prefix)
+	if len(s) == 0 {
+		return
 	}
+	tidying := play.Play(ctx, s, play.Options{Address: o.Address, Login: o.Login, Patience: o.Patience})
+	if o.Tidied == nil {
+		return
+	}
+	// The script has a connection for each Session, and a last one for all retained messages.
+	ids, topics, _ := leavings(log, prefix)
+	fresh, answered := confirmations(tidying)
+	for conn, id := range ids {
+		o.Tidied("session", log.IDPrefix+id, fresh[conn])
+	}
+	for _, topic := range topics {
+		o.Tidied("retained", log.TopicPrefix+topic, answered[len(ids)])
+	}
+}
+
+// confirmations returns the connections that have got a new Session, and those that have got a PINGRESP.
+func confirmations(log *play.Log) (fresh, answered map[int]bool) {
+	fresh, answered = map[int]bool{}, map[int]bool{}
+	for _, e := range log.Events {
+		if connack, ok := e.Packet.Packet.(wire.Connack); ok {
+			fresh[e.Conn] = connack.Code == 0 && !connack.SessionPresent()
+		} else if e.Kind == play.Received && e.Packet.Type == wire.PINGRESP {
+			answered[e.Conn] = true
+		}
+	}
+	return fresh, answered
 }
 
 // tidyTime bounds the clearing away.
@@ -39,15 +66,14 @@ func TidyScript(log *play.Log, prefix string) script.Script {
 	var s script.Script
 	for some := range slices.Chunk(ids, script.MaxClients) {
 		for i, id := range some { // all at once: each is a wait for the broker
-			s = append(s, farewell(i, v, id)...)
+			s = append(s, arrival(i, v, id)...)
 		}
 		for i := range some {
-			s = append(s, script.Step{Client: i, Op: script.Finish})
+			s = append(s, departure(i, v)...)
 		}
 	}
 	if len(topics) > 0 { // wills are out by now
-		s = append(s, farewell(0, v, prefix+"-tidy", topics...)...)
-		s = append(s, script.Step{Op: script.Finish})
+		s = slices.Concat(s, arrival(0, v, prefix+"-tidy", topics...), departure(0, v))
 	}
 	return s
 }
@@ -57,21 +83,31 @@ func Idle(s script.Script, prefix string) script.Script {
 	var idle script.Script
 	for _, st := range s {
 		if st.Op == script.Open {
-			idle = append(idle, farewell(st.Client, st.Version, prefix+"-idle")...)
-			idle = append(idle, script.Step{Client: st.Client, Op: script.Finish})
+			idle = slices.Concat(idle, arrival(st.Client, st.Version, prefix+"-idle"), departure(st.Client, st.Version))
 		}
 	}
 	return idle
 }
 
-// farewell has a client begin a new Session, delete retained messages, and leave.
-func farewell(client int, v wire.Version, id string, topics ...string) script.Script {
+// arrival has a client begin a new Session and delete retained messages.
+func arrival(client int, v wire.Version, id string, topics ...string) script.Script {
 	packets := []wire.Packet{wire.Connect{CleanStart: true, KeepAlive: 60, ClientID: id}}
 	for _, topic := range topics {
 		packets = append(packets, wire.Publish{Topic: topic, Retain: true})
 	}
-	packets = append(packets, wire.Pingreq{}, wire.Disconnect{})
-	return script.Script{{Client: client, Op: script.Open, Version: v}, {Client: client, Op: script.Send, Bytes: wire.Bytes(v, packets...)}}
+	return script.Script{
+		{Client: client, Op: script.Open, Version: v},
+		{Client: client, Op: script.Send, Bytes: wire.Bytes(v, packets...)},
+	}
+}
+
+// departure waits for the broker before it disconnects. Some brokers answer nothing on a connection that has ended.
+func departure(client int, v wire.Version) script.Script {
+	return script.Script{
+		{Client: client, Op: script.Fence},
+		{Client: client, Op: script.Send, Bytes: wire.Bytes(v, wire.Disconnect{})},
+		{Client: client, Op: script.Finish},
+	}
 }
 
 // leavings lists the Client Identifiers whose Sessions may still be there, also

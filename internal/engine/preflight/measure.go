@@ -243,11 +243,11 @@ func (s *survey) cleanUp() {
 	visit := func(v wire.Version, name string, items []record.Leftover, do func(*trial)) {
 		try := func() (accepted bool) {
 			t := &trial{survey: s, version: v, alone: true}
-			t.observed(name, func(t *trial) probe.Support {
+			result := t.observed(name, func(t *trial) probe.Support {
 				do(t)
 				return works()
 			})
-			return !t.turnedAway
+			return result.State == probe.Works && !t.turnedAway
 		}
 		retry := func() {
 			if !try() {

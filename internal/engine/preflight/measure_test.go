@@ -18,6 +18,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/testkit/brokertest"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/virtual"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/reference/core"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -355,4 +356,33 @@ func TestAnInterruptionDoesNotOvertakeWhatIsStored_Integration(t *testing.T) {
 			brokertest.HoldsNothing(t, broker)
 		})
 	}
+}
+
+func TestTheProfileReportsWhatItCannotRemove(t *testing.T) {
+	t.Parallel()
+	inVirtualTime(t, func(t testing.TB) {
+		broker := brokertest.Reference(t, reference.Options{})
+		stored := map[string]bool{}
+		url := brokertest.Screened(t, broker.URL(), func(client wire.Connect, _ wire.Version, _ wire.Packet) bool {
+			stored[client.ClientID] = stored[client.ClientID] || !client.CleanStart
+			return !(client.CleanStart && stored[client.ClientID]) // it ignores a client that would discard its Session
+		})
+		target := targetOf(t, broker)
+		target.URL = url
+
+		profile, err := Run(t.Context(), target, []string{"v311"})
+
+		if err != nil {
+			t.Fatal(err)
+		}
+		held := broker.Holding().Sessions
+		if len(held) == 0 {
+			t.Fatal("the broker has kept no Session")
+		}
+		for _, id := range held {
+			if !slices.Contains(profile.Leftovers, record.Leftover{Kind: "session", Name: id}) {
+				t.Errorf("the Session %s is not among the leftovers %v", id, profile.Leftovers)
+			}
+		}
+	})
 }

@@ -7,6 +7,7 @@ import (
 	"net"
 	"strings"
 	"sync"
+	"testing"
 
 	"github.com/mqttcheck/mqttcheck/internal/base/network"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -36,6 +37,18 @@ func Screen(n network.Network, l net.Listener, url string, sieve Sieve) {
 		}()
 		go sift(client, back, serial)
 	}
+}
+
+// Screened returns the URL of a Screen in front of a broker, which lasts as long as the test.
+func Screened(t testing.TB, url string, sieve Sieve) string {
+	t.Helper()
+	l, err := NetworkOf(t).Listen("127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = l.Close() })
+	go Screen(NetworkOf(t), l, url, sieve)
+	return "mqtt://" + l.Addr().String()
 }
 
 func sift(client, back net.Conn, sieve Sieve) {
