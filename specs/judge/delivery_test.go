@@ -238,6 +238,11 @@ var deliveries = []violation{
 		pub.publish(msg("n", 1))
 		again.get(msg("n", 1))
 	}},
+	{"retransmitted-with-new-identifier MQTT-4.4.0-1 MQTT-4.4.0-1 warning", func(s *stage) { // or published twice
+		sub := s.connect("c1", persistent).subscribe(topic, 2)
+		s.connect("c2", will(), func(p *wire.Connect) { p.Will.QoS = 2 }).cut()
+		sub.get(msg("will", 2)).triggers().cut().resume("c1").get(numbered(2, msg("will", 2))).violates()
+	}},
 	{"retransmitted-without-dup MQTT-3.3.1-1 MQTT-3.3.1-1", func(s *stage) {
 		sub, _ := inFlight(s, 1)
 		sub.cut().resume("c1").get(msg("m", 1)).violates()

@@ -102,6 +102,8 @@ func (j *judge) notRetransmitted(c *conn, f *flight, other *delivery) {
 			found.rule, found.at, found.general = identifierChanged, other.At, !plainFlight(d)
 			found.expected = say("%s is retransmitted with its Packet Identifier %d", named(d.Content), id)
 			found.observed = say("it arrives with Packet Identifier %d", other.Packet.ID)
+			// A will that is published a second time looks the same, and violates another statement.
+			found.warning = d.Messages[0].Will && !other.Packet.Dup
 			j.report(found)
 		}
 		return

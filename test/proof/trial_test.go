@@ -42,6 +42,12 @@ var alsoViolated = map[string][]string{
 	"will-of-another": {
 		"v311/MQTT-3.1.2-8", "v311/MQTT-3.1.2-10", "v311/MQTT-3.14.4-3", "v5/MQTT-3.1.2-8", "v5/MQTT-3.1.2-10", "v5/MQTT-3.14.4-3",
 	},
+	// The Session ends early, so its delayed will is published early.
+	"first-expiry-holds": {"v5/MQTT-3.1.2-8"},
+	// The connection is closed at the next packet, so a valid SUBSCRIBE gets no SUBACK.
+	"second-empty-id-closed": {"v311/MQTT-3.8.4-1", "v5/MQTT-3.8.4-1"},
+	// The delivery that it ends frees its quota too.
+	"identifiers-of-both-directions-mixed": {"v5/MQTT-3.3.4-9"},
 	// The one will is published again for each client whose connection ends.
 	"will-of-the-last": {
 		"v311/MQTT-3.1.2-10", "v311/MQTT-3.14.4-3", "v5/MQTT-3.1.2-8", "v5/MQTT-3.1.2-10", "v5/MQTT-3.14.4-3",
