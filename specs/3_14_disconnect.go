@@ -140,11 +140,19 @@ func codesOfClients(b *probe.Broker, v version) {
 		{0x04, []string{"v5/3.14.2.1-disconnect-with-will", "v5/3.14.2.1-disconnect-code-04", unless}},
 		{0x80, []string{unless, unspecified}},
 	} {
-		It(scenario.Hex(c.code)+" from the client causes its will to be published", v.ID("3.14.2", "will-published", codeLevel(c.code)), Needs(probe.Wills), v.Statement(c.keys...), func() {
-			topic := b.Topic("will")
-			sub := scenario.DisconnectWithBytes(b, topic, wire.Bytes(b.Version, wire.Disconnect{Code: c.code}))
-			Expect(scenario.AwaitWill(b, sub, 0)).To(scenario.BeWill(), "the server discards the will only after a DISCONNECT with the code 0x00")
-		})
+		// A broker may get only one encoding wrong, and a baseline has to tell them apart.
+		for _, form := range []struct {
+			id, what string
+			raw      []byte
+		}{
+			{"", "", []byte{0xe0, 1, c.code}},
+			{"-with-property-length", " with a Property Length of 0", []byte{0xe0, 2, c.code, 0}},
+		} {
+			It(scenario.Hex(c.code)+form.what+" from the client causes its will to be published", v.ID("3.14.2", "will-published", codeLevel(c.code)+form.id), Needs(probe.Wills), v.Statement(c.keys...), func() {
+				sub := scenario.DisconnectWithBytes(b, b.Topic("will"), form.raw)
+				Expect(scenario.AwaitWill(b, sub, 0)).To(scenario.BeWill(), "the server discards the will only after a DISCONNECT with the code 0x00")
+			})
+		}
 	}
 
 	It("0x80 from the client closes the connection but keeps the Session", v.ID("3.14.2", "error-code-keeps-session"), Needs(probe.Sessions), v.Statement(unspecified), func() {

@@ -1,6 +1,7 @@
 package defects
 
 import (
+	"bytes"
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/reference/internal/server"
@@ -336,6 +337,20 @@ var disconnectDefects = []Defect{
 		About:  "If CONNECT, DISCONNECT and FIN arrive together, the DISCONNECT is not read and the will is published.",
 		Breaks: []string{"v311/MQTT-3.14.4-3", "v5/MQTT-3.14.4-3"},
 		apply:  losesDisconnectAfter(packet.CONNECT),
+	},
+	{
+		Name: "short-will-request-ignored", Shows: Run,
+		About:  "DISCONNECT with the Reason Code 0x04 discards the will unless it has a Property Length.",
+		Breaks: []string{"v5/3.14.2.1-disconnect-with-will"},
+		apply: func(f *faults) {
+			f.Frame = func(s *server.Server, c *server.Conn, first byte, body []byte) bool {
+				if packet.Type(first>>4) != packet.DISCONNECT || !c.IsV5() || !bytes.Equal(body, []byte{0x04}) {
+					return false
+				}
+				s.Process(c, first, nil)
+				return true
+			}
+		},
 	},
 }
 

@@ -48,4 +48,34 @@ var restartDefects = []Defect{
 			}
 		}),
 	},
+	{
+		Name: "restart-ends-lasting-sessions", Shows: Rare,
+		About:  "A restart with a store loses the Sessions that never expire, such as all those of MQTT 3.1.1.",
+		Breaks: []string{"v311/MQTT-4.1.0-1"},
+		apply: restored(func(s *server.Server, se *server.Session) {
+			if se.Expiry == server.NeverExpires {
+				s.Timers.Set(server.TimerKey{Kind: server.ExpiryTimer, ID: se.ID}, s.Now)
+			}
+		}),
+	},
+	{
+		Name: "restart-keeps-transient-sessions", Shows: Rare,
+		About:  "A Session that should end with its connection survives a restart with a store.",
+		Breaks: []string{"v311/MQTT-3.1.2-6", "v311/MQTT-3.2.2-3", "v5/MQTT-4.1.0-2", "v5/MQTT-3.2.2-3"},
+		apply: func(f *faults) {
+			const storedExpiry = 3600
+			transient := map[*server.Session]bool{}
+			f.Attached = func(_ *server.Server, se *server.Session, _ bool) {
+				if transient[se] = se.Expiry == 0; transient[se] {
+					se.Expiry = storedExpiry
+				}
+			}
+			f.Detached = func(_ *server.Server, se *server.Session, why server.Ending) {
+				if transient[se] && why != server.Stopping {
+					se.Expiry = 0
+				}
+				delete(transient, se)
+			}
+		},
+	},
 }

@@ -371,4 +371,12 @@ var receiptDefects = []Defect{
 			}
 		},
 	},
+	{
+		Name: "offline-queue-of-16", Shows: Rare,
+		About:  "A resumed Session gets only the first 16 of its queued messages, which a run takes for a limit.",
+		Breaks: []string{"v311/MQTT-3.1.2-5", "v5/MQTT-4.5.0-1"},
+		apply: func(f *faults) {
+			f.DropsOffline = func(d *server.Delivery) bool { return len(d.Subs[0].Session.Queue) >= 16 }
+		},
+	},
 }

@@ -97,4 +97,26 @@ var flowControlDefects = []Defect{
 			}
 		},
 	},
+	{
+		Name: "inbound-window-of-one", Shows: Rare,
+		About: "While a QoS 2 message from a client is in flight, a second one is refused, or in a resumed Session of " +
+			"MQTT 3.1.1 acknowledged and discarded.",
+		Breaks: []string{"v311/MQTT-4.5.0-1", "v311/MQTT-4.3.3-2"},
+		apply: func(f *faults) {
+			narrow := map[*server.Session]bool{}
+			f.Attached = func(_ *server.Server, se *server.Session, _ bool) { narrow[se] = len(se.Pending) > 0 }
+			f.SessionEnded = func(_ *server.Server, se *server.Session) { delete(narrow, se) }
+			publishedAtQoS2(func(s *server.Server, c *server.Conn, p *packet.Publish) packet.Packet {
+				if !c.IsV5() && !narrow[c.Session] || len(c.Session.Pending) == 0 || c.Session.Pending[p.ID] {
+					return p
+				}
+				answer := &packet.Ack{Kind: packet.PUBREC, ID: p.ID}
+				if c.IsV5() {
+					answer.Code = packet.QuotaExceeded
+				}
+				s.Send(c, answer)
+				return nil
+			})(f)
+		},
+	},
 }
