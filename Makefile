@@ -11,7 +11,7 @@ LONG = $(TEST) -count=1 -timeout 6h -run .
 PROOF = $(LONG) ./test/proof -all
 CLIENT_PROOF = $(LONG) ./specs/client -all
 
-.PHONY: help build test integration lint docs proof policies pairs sets matrix browser fuzz bench package release
+.PHONY: help build test integration lint docs proof policies pairs sets gate matrix browser fuzz bench package release
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z]+:.*## / { printf "make %-12s %s\n", $$1, $$2 }' Makefile
@@ -63,8 +63,11 @@ pairs: ## with two random policies or defects, only what the defects violate fai
 	$(PROOF) -run TestPairsFail -pairs $(PAIRS) -seed $(SEED)
 
 SETS ?= 100
-sets: ## a baseline for four random defects holds, and fails with a fifth (SETS=N, SEED=N)
+sets: ## a baseline for a race and three random defects holds, and fails with a fourth (SETS=N, SEED=N)
 	$(PROOF) -v -run TestSetsOfDefects -sets $(SETS) -seed $(SEED)
+
+gate: build ## baselines of real brokers hold for five reruns, and fail for older releases (ONLY=NAMES)
+	test/gate.sh ./mqttcheck $(ONLY)
 
 # RERUN=0 takes the results of the last run. BROKERS is another name for ONLY.
 matrix: build ## test real brokers and client libraries, and write docs/findings (ONLY=brokers, clients or NAMES)
@@ -100,7 +103,7 @@ package: ## build the archive and the Debian package for this machine; needs gor
 PORT ?= 18830
 release: package ## run all that a release needs; it takes hours, and needs Debian and root or sudo
 	.ci/run
-	$(MAKE) proof policies pairs sets fuzz matrix
+	$(MAKE) proof policies pairs sets gate fuzz matrix
 	$(PROOF) -run 'TestPlainRun|TestNullBrokers|TestScriptsTell'
 	$(LONG) ./test/proof -run TestRunsAreStable -stable all
 	$(LONG) ./specs/runner -run 'WithinTheLimits|ASafeRun|APreset' -depth default

@@ -13,7 +13,7 @@ inputs:
   start:
     description: Command that runs the broker in the foreground.
   baseline:
-    description: File of known failures, which do not fail the step.
+    description: File that --write-baseline has recorded. Only a regression since then fails the step.
   args:
     description: Further arguments of the command. Quotes group words; nothing is expanded.
   version:

@@ -40,7 +40,16 @@ const maxRerun = 16 << 10
 
 // Of returns the command with a selector.
 func (c rerun) Of(selector string) string {
-	return strings.TrimSpace(c.before + " " + shellJoin([]string{selector}) + " " + c.after)
+	return c.with([]string{selector}, nil)
+}
+
+// with returns the command with selectors and further flags.
+func (c rerun) with(selectors, flags []string) string {
+	parts := []string{c.before, shellJoin(selectors), c.after, shellJoin(flags)}
+	if strings.HasPrefix(c.after, "#") { // a comment has to come last
+		parts[2], parts[3] = parts[3], parts[2]
+	}
+	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), " ")
 }
 
 func (r Result) rerun() rerun {

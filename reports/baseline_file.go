@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/mqttcheck/mqttcheck/internal/verdict/gate"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/grade"
 	"github.com/mqttcheck/mqttcheck/specs/checkid"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
@@ -17,15 +18,21 @@ import (
 // entries yields the lines of a baseline that are not empty or a comment, with their numbers.
 func entries(data []byte) iter.Seq2[int, string] {
 	return func(yield func(int, string) bool) {
-		number := 0
-		for line := range strings.Lines(lineEnds.Replace(string(data))) {
-			number++
-			line = strings.TrimSpace(strings.TrimPrefix(line, byteOrderMark)) // files may have been joined
-			if line != "" && line[0] != '#' && !yield(number, line) {
+		for i, line := range splitLines(data) {
+			line = strings.TrimSpace(line)
+			if line != "" && line[0] != '#' && !yield(i+1, line) {
 				return
 			}
 		}
 	}
+}
+
+// splitLines returns the lines of a baseline without their ends.
+func splitLines(data []byte) (lines []string) {
+	for line := range strings.Lines(lineEnds.Replace(string(data))) {
+		lines = append(lines, strings.TrimSuffix(strings.TrimPrefix(line, byteOrderMark), "\n")) // files may have been joined
+	}
+	return lines
 }
 
 // ReadBaseline reads a baseline in UTF-8 or UTF-16, with any line ends. The error
@@ -49,17 +56,44 @@ func LoadBaseline(in io.Reader, cites map[string][]string) (known []Known, warni
 	if strings.Count(strings.TrimSuffix(lineEnds.Replace(string(data)), "\n"), "\n") >= maxBaselineLines {
 		return nil, nil, fmt.Errorf("reports: the baseline has more than %d lines: %s", maxBaselineLines, remedy)
 	}
+	var recorded *gate.Baseline
+	if lines := splitLines(data); gate.IsRecorded(lines) {
+		var invalid []gate.LineError
+		if recorded, invalid = gate.Parse(lines); len(invalid) > 0 {
+			return nil, nil, fmt.Errorf("reports: line %d: %w", invalid[0].Number, invalid[0].Err)
+		}
+		recorded.Accepted = map[string]bool{}
+		known = append(known, Known{recordedBehaviour: gate.Carrying(recorded)})
+		warnings = unknownCases(recorded, cites)
+	}
 	for number, line := range entries(data) {
+		if recorded != nil && gate.IsLine(line) {
+			continue
+		}
 		k, err := parseKnown(line)
 		if err != nil {
 			return nil, nil, fmt.Errorf("reports: line %d: %w", number, err)
 		}
 		known = append(known, k)
+		if recorded != nil && k.acceptsStatement() {
+			recorded.Accepted[k.Statement] = true
+		}
 		if problem := k.problem(cites); problem != "" {
 			warnings = append(warnings, fmt.Sprintf("line %d: %s", number, problem))
 		}
 	}
 	return known, warnings, nil
+}
+
+// unknownCases warns of the entries of a recorded baseline whose checks do not exist.
+func unknownCases(b *gate.Baseline, cites map[string][]string) (warnings []string) {
+	for _, e := range b.Entries {
+		id := familyOrCheck(e.Case)
+		if _, exists := cites[id]; cites != nil && id != "" && !exists && !gate.InProfile(id) {
+			warnings = append(warnings, fmt.Sprintf("there is no check %s: correct or remove its lines", quote(id)))
+		}
+	}
+	return slices.Compact(warnings)
 }
 
 // lineEnds makes every line end a line feed. CR CR LF is what comes of writing

@@ -95,7 +95,7 @@ func TestReleasedBaselineMatchesARewordedCheck(t *testing.T) {
 		t.Errorf("want only the first known: %+v", checks)
 	}
 	want := "\nfail " + hashKey + " " + hashID + "  # why\n"
-	if written := string(render(t, r, WriteBaseline)); !strings.Contains(written, want) {
+	if written := string(render(t, released(r), WriteBaseline)); !strings.Contains(written, want) {
 		t.Errorf("want %q in\n%s", want, written)
 	}
 }
@@ -151,8 +151,9 @@ func TestIncompleteRunKeepsTheOldBaseline(t *testing.T) {
 	}
 	for name, r := range map[string]Result{
 		"interrupted":      Build(RunInfo{Interrupted: true}, only(Fail)),
-		"broker gone":      Build(RunInfo{BrokerGone: true}, only(Fail)),
-		"ended early":      Build(RunInfo{PartialReason: "two\nlines"}, only(Fail)),
+		"--fail-fast":      Build(RunInfo{PartialReason: "--fail-fast stopped it"}, only(Fail)),
+		"broker gone":      released(Build(RunInfo{BrokerGone: true}, only(Fail))),
+		"ended early":      released(Build(RunInfo{PartialReason: "two\nlines"}, only(Fail))),
 		"nothing ran":      Build(RunInfo{}, nil),
 		"all skipped":      Build(RunInfo{}, only(Skip)),
 		"all inconclusive": Build(RunInfo{}, only(Inconclusive)),

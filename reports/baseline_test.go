@@ -22,14 +22,20 @@ func against(t *testing.T, lines string, more ...types.SpecReport) Result {
 	return Build(info, append(specs, more...))
 }
 
-// What a run writes as a baseline makes the next one pass, and a failure beyond it
+// released returns a result as the releases up to 94d49c97 had it. Its baseline is a list of failures.
+func released(r Result) Result {
+	r.Recording = nil
+	return r
+}
+
+// The baseline of a released result makes the next run pass, and a failure beyond it
 // fails it; the broker is no more conformant for that.
 func TestBaselineOfARunCoversIt(t *testing.T) {
 	first := against(t, "")
 	if first.ExitCode() != exitFail {
 		t.Fatalf("exit %d without a line", first.ExitCode())
 	}
-	lines := string(render(t, first, WriteBaseline))
+	lines := string(render(t, released(first), WriteBaseline))
 	if strings.Contains(lines, "\x1b") {
 		t.Errorf("hostile text in the baseline: %q", lines)
 	}

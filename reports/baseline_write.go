@@ -9,36 +9,31 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/mqttcheck/mqttcheck/internal/verdict/gate"
 	"github.com/mqttcheck/mqttcheck/specs/checkid"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 )
 
-// ErrIncomplete is what [WriteBaseline] returns, wrapped, for a run that ended
-// early or tested nothing.
+// ErrIncomplete is what [WriteBaseline] returns, wrapped, for a run that was stopped or tested nothing.
 var ErrIncomplete = errors.New("the run is incomplete")
 
-// WriteBaseline writes the checks that failed or were inconclusive as a baseline
-// for the next run. After an incomplete run it writes nothing and returns
-// [ErrIncomplete]: such a baseline would lack the failures that were not reached.
-// The exception is a run that a stall or a stop of routing has ended: the next one will
-// end there too, and the checks that were not reached are listed as inconclusive.
-// An entry has the reason that the baseline of the run gave for it.
+// WriteBaseline writes the behaviour in a result as a baseline for later runs: the cases that pass, the faults of
+// the others, the crashes, and the choices. An entry has the reason that the baseline of the run gave for it.
+// It writes nothing and returns [ErrIncomplete] for a run that was interrupted, that --fail-fast has ended, or
+// that tested nothing.
+//
+// Of a campaign, and of the result of an earlier release, it writes only the failures. That needs a run that
+// finished, or that a stall or a stop of routing has ended.
 func WriteBaseline(w io.Writer, r Result) error { return RewriteBaseline(w, r, strings.NewReader("")) }
 
-// RewriteBaseline is [WriteBaseline] for a file that exists. It adds the failures that old does
-// not accept, and removes an entry only if the run has shown that it is fixed. All other
-// entries and comments stay where they are, so run, fuzz and soak can share a file. A line that is
+// RewriteBaseline is [WriteBaseline] for a file that exists. It keeps the reasons, the comments, and what the
+// file says of cases that the run did not have, so run, fuzz and soak can share a file. A line that is
 // not a valid entry becomes a comment.
 //
 // A campaign is a sample: it removes nothing, and adds the entries that its own baseline had for it.
 func RewriteBaseline(w io.Writer, r Result, old io.Reader) error {
-	switch _, recurs := r.ending(); {
-	case r.Campaign != nil && !r.Run.Interrupted && (!r.Run.Partial || r.has(Failure)):
-	case !recurs && (r.Run.Partial || r.Run.Interrupted || r.Run.BrokerGone):
-		return fmt.Errorf("%w (%s): write the baseline from a run that finishes", ErrIncomplete, r.whyPartial())
-	case !r.tested():
-		return fmt.Errorf("%w (nothing was tested): write the baseline from a run with checks that apply to the %s",
-			ErrIncomplete, r.subject().Noun())
+	if err := r.checkComplete(); err != nil {
+		return err
 	}
 	data, err := readText(old, "baseline", maxBaselineBytes, "remove it, or name another file")
 	if err != nil {
@@ -47,24 +42,49 @@ func RewriteBaseline(w io.Writer, r Result, old io.Reader) error {
 	if bytes.Count(data, []byte("\n")) > maxBaselineLines {
 		return fmt.Errorf("reports: the baseline has more than %d lines: remove it, or name another file", maxBaselineLines)
 	}
-	file := parseBaselineText(data)
-	if len(file) == 0 {
-		file = parseBaselineText([]byte(r.baselineHeader()))
-	}
-	file = file.without(evidenceOf(r).fixed)
-	for _, g := range r.baselineGroups() {
-		file = file.with(g)
+	lines := splitLines(data)
+	if r.Recording != nil {
+		lines = r.recordedBaseline(lines)
+	} else {
+		lines = r.listedFailures(lines)
 	}
 	lineEnd := "\n"
 	if bytes.Contains(data, []byte("\r\n")) {
 		lineEnd = "\r\n"
 	}
-	var text strings.Builder
-	for _, l := range file {
-		text.WriteString(l.text + lineEnd)
-	}
-	_, err = io.WriteString(w, text.String())
+	_, err = io.WriteString(w, strings.Join(lines, lineEnd)+lineEnd)
 	return err
+}
+
+// checkComplete returns an error if the result is too incomplete for a baseline.
+func (r Result) checkComplete() error {
+	_, endRecurs := r.ending()
+	stopped := r.Run.Interrupted || strings.HasPrefix(r.Run.PartialReason, failedFast)
+	switch {
+	case r.Campaign != nil && !r.Run.Interrupted && (!r.Run.Partial || r.has(Failure)):
+	case stopped, r.Recording == nil && !endRecurs && (r.Run.Partial || r.Run.BrokerGone):
+		return fmt.Errorf("%w (%s): write the baseline from a run that finishes", ErrIncomplete, r.whyPartial())
+	case !r.tested():
+		return fmt.Errorf("%w (nothing was tested): write the baseline from a run with checks that apply to the %s",
+			ErrIncomplete, r.subject().Noun())
+	}
+	return nil
+}
+
+// listedFailures returns the lines of a baseline with the failures of a result that has no recording.
+func (r Result) listedFailures(old []string) (lines []string) {
+	file := parseBaselineText(old)
+	if len(file) == 0 {
+		file = parseBaselineText(splitLines([]byte(r.baselineHeader())))
+	}
+	file = file.without(evidenceOf(r).fixed)
+	for _, g := range r.baselineGroups() {
+		file = file.with(g)
+	}
+	for _, l := range file {
+		lines = append(lines, l.text)
+	}
+	return lines
 }
 
 func (r Result) baselineHeader() string {
@@ -86,7 +106,7 @@ type entryGroup struct {
 // baselineGroups returns the entries that accept the result.
 func (r Result) baselineGroups() (groups []entryGroup) {
 	for _, f := range r.Findings {
-		groups = append(groups, entryGroup{f.title(), r.linesOf(f)})
+		groups = append(groups, entryGroup{f.title(), r.entriesOf(f)})
 	}
 	for _, s := range r.Statements {
 		g := entryGroup{heading: oneLine(s.Summary)}
@@ -105,11 +125,7 @@ func (r Result) baselineGroups() (groups []entryGroup) {
 			suspected.entries = append(suspected.entries, Known{Verdict: Fail, Statement: oneLine(c.Kind), Check: oneLine(key)})
 		}
 		unseen := entryGroup{heading: "Not met by the last campaign"}
-		for _, l := range parseBaselineText([]byte(strings.Join(c.Unseen, "\n"))) {
-			if l.isEntry() {
-				unseen.entries = append(unseen.entries, l.Known)
-			}
-		}
+		unseen.entries = parseBaselineText(splitLines([]byte(strings.Join(c.Unseen, "\n")))).entries()
 		groups = append(groups, suspected, unseen)
 	}
 	return groups
@@ -125,8 +141,8 @@ func (r Result) entryFor(s Statement, c Check) Known {
 	return exactEntry(s.ID, c)
 }
 
-// linesOf returns the baseline that accepts a finding, unless its checks stand for it.
-func (r Result) linesOf(f Finding) (list []Known) {
+// entriesOf returns the baseline that accepts a finding, unless its checks stand for it.
+func (r Result) entriesOf(f Finding) (list []Known) {
 	if r.Campaign == nil || f.Severity != Failure {
 		return f.lines()
 	}
@@ -152,14 +168,15 @@ func (l baselineLine) isBlank() bool { return strings.TrimSpace(l.text) == "" }
 // selectionNote begins a comment of earlier releases, which is false once entries are added.
 const selectionNote = "# Only of what was selected: "
 
-func parseBaselineText(data []byte) (file baselineText) {
-	for text := range strings.Lines(lineEnds.Replace(string(data))) {
-		l := baselineLine{text: strings.TrimSuffix(strings.TrimPrefix(text, byteOrderMark), "\n")}
+func parseBaselineText(lines []string) (file baselineText) {
+	recorded := gate.IsRecorded(lines)
+	for _, text := range lines {
+		l := baselineLine{text: text}
 		trimmed := strings.TrimSpace(l.text)
 		if strings.HasPrefix(trimmed, selectionNote) {
 			continue
 		}
-		if trimmed != "" && trimmed[0] != '#' {
+		if trimmed != "" && trimmed[0] != '#' && !(recorded && gate.IsLine(trimmed)) {
 			var err error
 			if l.Known, err = parseKnown(trimmed); err != nil {
 				l.text = "# not a valid entry: " + trimmed
@@ -168,6 +185,15 @@ func parseBaselineText(data []byte) (file baselineText) {
 		file = append(file, l)
 	}
 	return file.trimmed()
+}
+
+func (file baselineText) entries() (list []Known) {
+	for _, l := range file {
+		if l.isEntry() {
+			list = append(list, l.Known)
+		}
+	}
+	return list
 }
 
 // trimmed returns the file without blank lines at its end.

@@ -79,13 +79,13 @@ func TestRewritingEditsTheFileInPlace(t *testing.T) {
 }
 
 func TestRewritingIsStable(t *testing.T) {
-	r := against(t, "")
+	r := released(against(t, ""))
 	first := rewritten(t, r, "")
 	if again := rewritten(t, r, first); again != first {
 		t.Errorf("the second time:\n%s", again)
 	}
 	withReason := strings.Replace(first, "v5/3.3/of-3-closes\n", "v5/3.3/of-3-closes  # by design\n", 1)
-	if got := rewritten(t, against(t, withReason), ""); got != withReason || got == first {
+	if got := rewritten(t, released(against(t, withReason)), ""); got != withReason || got == first {
 		t.Errorf("from a result that had a baseline with a reason:\n%s", got)
 	}
 }

@@ -55,61 +55,10 @@ func breakdownFinding(b grade.Breakdown) Finding {
 	}
 	if b.Kind == record.ClientCrashed || b.Kind == record.ClientExited {
 		f.Title += " (" + b.Attempt.Exit.Status + ")"
+		f.Site = b.Attempt.Exit.Status
 	}
 	if b.Verdict == record.Fail {
 		f.Severity = Failure
 	}
 	return f
-}
-
-// compareBreakdowns is compareWith for the breakdowns of a client. It runs after the checks have been compared.
-func (r *Result) compareBreakdowns(known []Known) {
-	for i, f := range r.Findings {
-		if isBreakdown(f.Kind) {
-			r.acceptBreakdown(&r.Findings[i], known)
-		}
-	}
-	tested := evidenceOf(*r)
-	for _, k := range known {
-		if isBreakdown(k.Statement) && tested.incidentFixed(k) {
-			r.Baseline.Fixed = append(r.Baseline.Fixed, k.String())
-		}
-	}
-}
-
-// acceptBreakdown marks a finding as known if the baseline accepts it in each of its checks. Baselines of release
-// 94d49c97 have no lines for breakdowns, and accept the check that a breakdown has made inconclusive.
-func (r *Result) acceptBreakdown(f *Finding, known []Known) {
-	released := !slices.ContainsFunc(known, func(k Known) bool { return isBreakdown(k.Statement) })
-	accepted := 0
-	reason := ""
-	for _, id := range f.Checks {
-		cutShort := r.cutShortByClient(id)
-		i := slices.IndexFunc(known, func(k Known) bool { return k.Statement == f.Kind && (k.Check == "" || k.Check == id) })
-		if i >= 0 {
-			accepted++
-			reason = cmp.Or(reason, known[i].Reason)
-			for _, c := range cutShort {
-				c.acceptFor(known[i])
-			}
-		} else if released && slices.ContainsFunc(cutShort, func(c *Check) bool { return c.Known }) {
-			accepted++
-		}
-	}
-	if accepted == len(f.Checks) && f.Severity == Failure {
-		f.Known = true
-		f.KnownReason = reason
-	}
-}
-
-// cutShortByClient returns the results of a check that are inconclusive because of a breakdown.
-func (r *Result) cutShortByClient(id string) (list []*Check) {
-	for _, s := range r.Statements {
-		for i, c := range s.Checks {
-			if c.ID == id && c.Cause == record.ClientGone {
-				list = append(list, &s.Checks[i])
-			}
-		}
-	}
-	return list
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/onsi/ginkgo/v2/types"
 
+	"github.com/mqttcheck/mqttcheck/internal/verdict/gate"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/grade"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/specreport"
@@ -67,10 +68,12 @@ func Build(info RunInfo, specs []types.SpecReport) Result {
 		r.Run.Scenarios.add(Scenarios(a.Played))
 	}
 	fillLists(&r)
+	r.Recording = recordingOf(gate.Observe(run))
 	if info.BaselineFile != "" {
-		r.compareWith(info.BaselineFile, info.Known)
+		r.holdAgainst(info.BaselineFile, info.Known, run.Replays)
+	} else {
+		r.addViolations()
 	}
-	r.addViolations()
 	r.Summary = summarize(r, len(graded.Attempts))
 	r.Run.ExitCode = r.ExitCode()
 	r.Summary.Conformant = r.conformant()

@@ -211,7 +211,7 @@ func TestFormatsOfAClient(t *testing.T) {
 		},
 		"pcapng":                          {"TRIGGER: the client must react"},
 		"no-retransmission-of-publish.md": {"- Client: ", "This command tests the client"},
-		"compare text":                    {"3 new failures"},
+		"compare text":                    {"1 new failure", "Not tested before"},
 		"compare Markdown":                {"| Result | Client |"},
 		"compare HTML":                    {"CONNECT · Receive Maximum"},
 	} {
@@ -254,7 +254,7 @@ func TestAClientThatNeverConnects(t *testing.T) {
 }
 
 func TestBaselineOfAClient(t *testing.T) {
-	file := string(render(t, clientSample(t), WriteBaseline))
+	file := string(render(t, released(clientSample(t)), WriteBaseline))
 	for _, want := range []string{
 		"\nfail v5/MQTT-4.4.0-1 only v5/4.4/resend/qos1\n", "\nfail v311/MQTT-2.3.1-6 only v311/all/history no-row\n",
 	} {
@@ -281,7 +281,7 @@ func TestBaselineOfAClient(t *testing.T) {
 		t.Errorf("fixed are %q", fixed)
 	}
 	var rewritten strings.Builder
-	if err := RewriteBaseline(&rewritten, r, strings.NewReader(file+ofBroker)); err != nil {
+	if err := RewriteBaseline(&rewritten, released(r), strings.NewReader(file+ofBroker)); err != nil {
 		t.Fatal(err)
 	}
 	left, _ := ReadBaseline(strings.NewReader(rewritten.String()))

@@ -1,11 +1,18 @@
 package reports
 
-import "fmt"
+import (
+	"fmt"
+	"strings"
+
+	"github.com/mqttcheck/mqttcheck/internal/verdict/gate"
+)
 
 // changes is what became of the failures of a broker between two runs.
 type changes struct {
 	New, Fixed []change
 	Unverified []change // violated before, and not decided by the later run
+	Unknown    []change // violated in cases that the earlier run did not decide
+	Unreplayed bool     // the gate has decided what is new, without the replays of a run
 }
 
 // change is one statement or incident. Its texts are visible.
@@ -15,12 +22,38 @@ type change struct {
 	Note string // the earlier or later verdict, and what the broker did
 }
 
-// Regressions returns how many failures the later of two results of a broker has that the
-// earlier has not: a statement that was not violated before, a violated one with a
-// failed check that passed before, and a broker that dies, stalls or stops routing.
+// Regressions returns how many regressions the later of two results of a broker has, if the earlier is taken for
+// its baseline. There is no broker to replay them on, so a race can count too.
+//
+// The results of earlier releases have too little for that. There it counts a statement that was not violated before,
+// a violated one with a failed check that passed before, and a broker that dies, stalls or stops routing.
 func Regressions(before, after Result) int { return len(changesBetween(before, after).New) }
 
 func changesBetween(before, after Result) changes {
+	c := changedVerdicts(before, after)
+	if before.Recording == nil || after.Recording == nil {
+		return c
+	}
+	baseline := gate.Record(&gate.Baseline{}, before.behaviour(), func(gate.Entry) (title, reason string) { return "", "" })
+	held := after.WithBaseline("the first result", []Known{{recordedBehaviour: gate.Carrying(baseline)}})
+	if held.gate().Compared == 0 { // the runs have no check in common
+		return c
+	}
+	c.New, c.Unreplayed = nil, true
+	for _, found := range held.gate().Changes {
+		v := held.changeView(found, TextOptions{})
+		line := change{Rule: v.Head, Note: clip(strings.TrimPrefix(v.Cases+": "+v.Story, ": "), 300)}
+		if v.Fails {
+			c.New = append(c.New, line)
+		} else if found.is(gate.Unknown) {
+			c.Unknown = append(c.Unknown, line)
+		}
+	}
+	return c
+}
+
+// changedVerdicts compares the statements and the incidents of two results.
+func changedVerdicts(before, after Result) changes {
 	var c changes
 	for _, kind := range []IncidentKind{Died, Stalled, StoppedRouting} {
 		was, had := before.incident(kind)
@@ -137,7 +170,10 @@ type changeList struct {
 // Lists returns the kinds of changes that occur, the worst first.
 func (c changes) Lists() []changeList {
 	var lists []changeList
-	for _, l := range []changeList{{"New", Fail, c.New}, {"Fixed", Pass, c.Fixed}, {"Violated before, not verified now", Inconclusive, c.Unverified}} {
+	for _, l := range []changeList{
+		{"New", Fail, c.New}, {"Not tested before", Info, c.Unknown}, {"Fixed", Pass, c.Fixed},
+		{"Violated before, not verified now", Inconclusive, c.Unverified},
+	} {
 		if len(l.Changes) > 0 {
 			lists = append(lists, l)
 		}
@@ -151,6 +187,9 @@ func (c comparison) ChangeSentence() string {
 		plural(len(c.Changes.New), "new failure", "new failures"), len(c.Changes.Fixed))
 	if n := len(c.Changes.Unverified); n > 0 {
 		sentence += fmt.Sprintf(", %d not verified", n)
+	}
+	if c.Changes.Unreplayed && len(c.Changes.New) > 0 {
+		sentence += ". Without the " + c.Subject.Noun() + " nothing can be replayed, so a change may be due to chance"
 	}
 	return sentence + "."
 }

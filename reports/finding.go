@@ -44,6 +44,8 @@ type Finding struct {
 	Command string `json:"command,omitempty"`
 	// Confirmation is that of the first check.
 	Confirmation string `json:"confirmation,omitempty"`
+	// Site tells crashes and stalls apart in a baseline: a function, a source file, a message or an exit status.
+	Site string `json:"site,omitempty"`
 	// EndedRun tells that the run could not go on.
 	EndedRun bool `json:"endedRun,omitempty"`
 	// Known tells that the baseline accepts all its failures.
@@ -142,7 +144,7 @@ type Severity string
 
 // The severities of findings, the most serious first.
 const (
-	Critical Severity = "critical" // the broker died: exit code 3, whatever the baseline has
+	Critical Severity = "critical" // the broker died: exit code 3, unless a recorded baseline has the crash
 	Failure  Severity = "failure"  // exit code 1, unless the baseline has it
 	Warning  Severity = "warning"
 )

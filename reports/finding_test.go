@@ -20,7 +20,7 @@ func TestFindingsDecideTheExitCode(t *testing.T) {
 		title          string
 		code, accepted int // without and with the baseline that the run writes
 	}{
-		{after(Died, "v5/3.3/one"), "The broker died after the check v5/3.3/one, and was restarted", 3, 3},
+		{after(Died, "v5/3.3/one"), "The broker died after the check v5/3.3/one, and was restarted", 3, 0},
 		{after(Stalled, "v5/3.3/one", "v5/3.3/two"), "The broker stopped answering its clients after one of 2 checks, and was restarted", 1, 0},
 		{after(StoppedRouting), "The broker stopped delivering messages", 1, 0},
 		{RunInfo{Broker: Broker{QoS0DelayMs: 3_000}}, "QoS 0 is delivered only after 3.0 s", 0, 0},
@@ -103,7 +103,7 @@ func TestABaselineAcceptsAFindingThatEndsTheRun(t *testing.T) {
 			Incidents: []Incident{{Kind: kind, Checks: []string{"v5/3.3/one"}, EndedRun: true}},
 		}
 	}
-	for kind, code := range map[IncidentKind]int{Stalled: exitBroker, StoppedRouting: exitFail} {
+	for kind, code := range map[IncidentKind]int{Died: exitBroker, Stalled: exitBroker, StoppedRouting: exitFail} {
 		info := ended(kind)
 		first := Build(info, specs)
 		known, err := ReadBaseline(bytes.NewReader(render(t, first, WriteBaseline)))
@@ -119,8 +119,8 @@ func TestABaselineAcceptsAFindingThatEndsTheRun(t *testing.T) {
 	later := ended(Stalled) // the run went on, and ended for another reason
 	later.Incidents[0].EndedRun = false
 	for _, info := range []RunInfo{ended(Died), later} {
-		if err := WriteBaseline(io.Discard, Build(info, specs)); !errors.Is(err, ErrIncomplete) {
-			t.Errorf("%+v: got %v, want no baseline", info.Incidents, err)
+		if err := WriteBaseline(io.Discard, released(Build(info, specs))); !errors.Is(err, ErrIncomplete) {
+			t.Errorf("%+v: got %v, want no baseline of a released result", info.Incidents, err)
 		}
 	}
 }

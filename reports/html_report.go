@@ -37,6 +37,7 @@ type reportPage struct {
 	Behaviours              []behaviour
 	NotCounted              []string
 	Left                    *leftoverNote
+	Gate                    *gateView
 	Facts                   []pair // of a campaign
 }
 
@@ -86,8 +87,8 @@ func newReportPage(r Result) *reportPage {
 		Result: r, Head: r.headline(), Name: r.programName(), Versions: r.versions(" and "),
 		Command: shellJoin(MaskCommand(r.Run.Command)),
 		Levels:  levels(r.Summary), Features: r.featuresByVersion(), Behaviours: r.behaviours(), Left: r.leftoverNote(),
-		NotCounted: r.excusedLines(),
-		Facts:      r.campaignFacts(), Subject: r.subject(), EndHeading: lastOutputHeading, EndOutput: r.lastOutput(),
+		NotCounted: r.excusedLines(), Gate: r.gateView(TextOptions{}),
+		Facts: r.campaignFacts(), Subject: r.subject(), EndHeading: lastOutputHeading, EndOutput: r.lastOutput(),
 	}
 	lookUp, again := statementsByID(r), r.rerun()
 	findingsOf, taken := map[string][]*findingCard{}, map[string]int{}

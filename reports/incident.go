@@ -3,6 +3,7 @@ package reports
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -70,7 +71,7 @@ func siteFinding(group []Incident, attempts []record.Attempt) Finding {
 	})
 	f := Finding{
 		Kind: string(lead.Kind), Category: crash, Severity: Failure, Checks: slices.Clone(lead.Checks),
-		Observed: visibleLines(lead.Observed), Output: lead.Output,
+		Observed: visibleLines(lead.Observed), Output: lead.Output, Site: lead.stableSite(),
 	}
 	for _, in := range group {
 		f.EndedRun, lead.Restarted = f.EndedRun || in.EndedRun, lead.Restarted && in.Restarted
@@ -93,6 +94,14 @@ func siteFinding(group []Incident, attempts []record.Attempt) Finding {
 		f.Statements, f.Trace = slices.Clone(a.Cites), applyMarks(a.Trace, []wire.Mark{trigger})
 	}
 	return f
+}
+
+// lineNumber ends a place in the source code.
+var lineNumber = regexp.MustCompile(`:\d+$`)
+
+// stableSite returns the site without a line number, which any edit of the broker may change.
+func (in Incident) stableSite() string {
+	return cmp.Or(lineNumber.ReplaceAllString(in.Place, ""), in.Site, "unknown")
 }
 
 // trigger returns the packet that has most likely caused the incident.

@@ -30,7 +30,7 @@ func findingItems(findings []Finding) []item {
 
 // fixedItems returns a line for each entry of the baseline that can go.
 func (r Result) fixedItems() (items []item) {
-	if r.Baseline != nil {
+	if r.Baseline != nil && r.gate() == nil { // the gate lists its fixes among the changes
 		for _, line := range r.Baseline.Fixed {
 			items = append(items, item{verdict: Pass, text: oneLine(clip(line, maxNameBytes))})
 		}

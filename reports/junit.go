@@ -128,6 +128,8 @@ func junitRun(r Result) *junitSuite {
 	switch {
 	case r.Run.Interrupted || r.Run.BrokerGone || r.Run.Partial:
 		message = "the run ended early: " + r.whyPartial()
+	case r.gate() != nil && (code == exitUnsure || code == exitNothing):
+		message = r.gateView(TextOptions{}).Answer.Detail
 	case code == exitUnsure:
 		message = "checks were inconclusive or ended in an error"
 	case code == exitNothing:
@@ -153,6 +155,11 @@ func junitRun(r Result) *junitSuite {
 	for _, f := range findings {
 		s.add(junitFinding(r, f), 0)
 	}
+	for _, change := range r.failingChanges() {
+		v := r.changeView(change, TextOptions{})
+		name := strings.TrimSpace("regression " + some(change.Cases[:min(len(change.Cases), 1)], 1))
+		s.add(junitCase{Name: name, Failure: &junitOutcome{Message: clip(v.line(), 500), Type: "regression", Body: "\n" + v.body()}}, 0)
+	}
 	s.add(c, 0)
 	s.numberTwins()
 	return s
@@ -176,9 +183,9 @@ func junitFinding(r Result, f Finding) junitCase {
 	body := textOf(r, TextOptions{Verbose: true}, func(t *textReport) { t.findingBody(f) })
 	outcome := &junitOutcome{Message: title, Type: Visible(clip(string(f.Severity), 12)), Body: "\n" + body}
 	switch {
-	case f.Severity == Critical:
+	case f.Severity == Critical && !f.Known:
 		c.Error = outcome
-	case f.Severity != Failure:
+	case f.verdict() != Fail:
 		c.Out = "warning: " + title
 	case f.Known:
 		c.Skipped = &junitOutcome{Message: knownFailure(f.KnownReason) + title}

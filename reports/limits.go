@@ -15,6 +15,7 @@ const (
 	maxResultChecks = 50_000
 	maxResultEvents = 1_000_000
 	maxObservations = 50_000
+	maxCases        = 1_000_000
 	maxEntries      = 100_000 // of all other lists and maps of a result together
 
 	// Reports repeat these texts of a statement for each of its checks.
@@ -48,9 +49,13 @@ var resultShape = func() shape {
 	events := shape{quota: &quota{"trace events", maxResultEvents}}
 	reduction := shape{fields: map[string]shape{"trace": events}}
 	checks := shape{&quota{"checks", maxResultChecks}, map[string]shape{"trace": events, "rules": other, "reduction": reduction}}
+	finding := map[string]shape{"statements": other, "checks": other, "links": other, "facts": other, "trace": events}
+	cases := shape{quota: &quota{"cases and plays", maxCases}}
+	plays := shape{cases.quota, map[string]shape{"faults": cases, "choices": cases}}
+	changes := shape{other.quota, map[string]shape{"cases": cases, "evidence": {fields: finding}}}
 	return shape{fields: map[string]shape{
 		"statements":   {&quota{"statements", maxStatements}, map[string]shape{"checks": checks}},
-		"findings":     {other.quota, map[string]shape{"statements": other, "checks": other, "links": other, "facts": other, "trace": events}},
+		"findings":     {other.quota, finding},
 		"observations": {quota: &quota{"observations", maxObservations}},
 		"verdicts":     {quota: &quota{"statements", maxStatements}},
 		"choices":      {quota: &quota{"observations", maxObservations}},
@@ -61,7 +66,8 @@ var resultShape = func() shape {
 		"broker":       {fields: map[string]shape{"announced": other, "offered": other, "features": other}},
 		"summary":      {fields: map[string]shape{"byLevel": other, "bySection": other}},
 		"campaign":     {fields: map[string]shape{"facts": other, "notes": other, "unseen": other, "suspected": other, "timeline": other, "scripts": {other.quota, map[string]shape{"keys": other, "notJudged": other}}, "tables": {other.quota, map[string]shape{"rows": {other.quota, map[string]shape{element: other}}}}}},
-		"baseline":     {fields: map[string]shape{"fixed": other}},
+		"baseline":     {fields: map[string]shape{"fixed": other, "gate": {fields: map[string]shape{"changes": changes}}}},
+		"recording":    {fields: map[string]shape{"groups": {cases.quota, map[string]shape{"cases": cases, "plays": plays}}}},
 	}}
 }()
 

@@ -15,11 +15,13 @@ const maxMarkdown = 65_536
 // packets, and a line for each other finding. Failures that do not fit are listed by title.
 func Markdown(w io.Writer, r Result) error {
 	failures, _, _ := r.triage()
-	head, tail := markdownVerdict(r), markdownLists(r, maxListBytes)
+	changes := r.gateView(TextOptions{})
+	head := markdownVerdict(r) + changes.markdownChanges(maxListBytes)
+	tail := markdownLists(r, maxListBytes) + changes.markdownAnswer()
 	body, rest := markdownFailures(r, failures, maxMarkdown-len(head)-len(tail))
 	if len(rest) > 0 { // the lists give way, and the titles need room
 		const heading = "### %s\n\nThe HTML report and `mqttcheck report --verbose` show their packets.\n\n%s\n"
-		tail = markdownLists(r, maxListBytes/8)
+		tail = markdownLists(r, maxListBytes/8) + changes.markdownAnswer()
 		titleBytes := min(len(markdownItems(numbered(failures), maxMarkdown)), maxMarkdown/3)
 		body, rest = markdownFailures(r, failures, maxMarkdown-len(head)-len(tail)-titleBytes-2*len(heading))
 		if len(rest) > 0 {

@@ -23,6 +23,7 @@ type Result struct {
 	Excused       []Excused     `json:"excused,omitempty"`                               // what the run saw and did not count, with the reasons
 	Baseline      *Baseline     `json:"baseline,omitempty"`                              // present if the run had --baseline
 	Campaign      *Campaign     `json:"campaign,omitempty"`                              // present if it is the result of fuzz, soak or replay
+	Recording     *Recording    `json:"recording,omitempty"`                             // the outcome of every case, for baselines
 
 	Leftovers        []Leftover `json:"leftovers,omitempty"`        // what clean-up could not remove from the broker; at most 1,000
 	LeftoversOmitted int        `json:"leftoversOmitted,omitempty"` // how many more leftovers there are
@@ -186,7 +187,7 @@ type Check struct {
 	DurationMs float64 `json:"durationMs"`      // of the whole check
 	Subject    string  `json:"subject"`         // the statement that the check is about
 	Elsewhere  bool    `json:"elsewhere"`       // it failed or warned for its subject, and counts only there
-	Known      bool    `json:"known,omitempty"` // the baseline has it: no reason for a run to fail
+	Known      bool    `json:"known,omitempty"` // under the baseline it does not fail the run
 	Trace      []Event `json:"trace"`           // its events, if it did not pass
 	Source     string  `json:"source"`          // its file and line in mqttcheck
 

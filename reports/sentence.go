@@ -87,7 +87,7 @@ func (r Result) outcomeInWords() headline {
 		return headline{Mood: "open", Head: "Partial run", Detail: none}
 	case r.exitCode(false) == exitNothing:
 		return headline{Mood: "open", Head: "Nothing was tested", Detail: "every check was skipped"}
-	case r.ExitCode() == exitNothing:
+	case r.gate() == nil && r.ExitCode() == exitNothing:
 		return headline{Mood: "open", Head: "Nothing was tested", Detail: "every check was skipped or inconclusive"}
 	case r.exitCode(false) != 0:
 		return headline{Mood: "open", Head: "Undecided", Detail: none}
@@ -252,3 +252,6 @@ func duration(ms float64) string {
 
 // notRestarted is the reason for a run whose broker did not come back from a planned restart.
 const notRestarted = "the broker could not be restarted"
+
+// failedFast begins the reason for a run that --fail-fast has ended.
+const failedFast = "--fail-fast"

@@ -121,6 +121,9 @@ func (r Result) exitCode(baseline bool) int {
 	if r.Campaign != nil {
 		return r.campaignExitCode(baseline)
 	}
+	if baseline && r.gate() != nil {
+		return r.gateExitCode()
+	}
 	var failed, unsure bool
 	for _, f := range r.incidents() {
 		failed = failed || f.Severity == Failure && !(baseline && f.Known)

@@ -29,7 +29,11 @@ func Text(w io.Writer, r Result, o TextOptions) error {
 	t := newText(w, r, o)
 	switch {
 	case o.Quiet:
-		t.printf("%s\n", t.sentence())
+		line := t.sentence()
+		if v := r.gateView(o); v != nil {
+			line += " " + t.announcement(v.Answer)
+		}
+		t.printf("%s\n", line)
 	case o.Verbose:
 		t.everything()
 	default:
@@ -48,6 +52,7 @@ func FindingText(w io.Writer, r Result, f Finding, o TextOptions) error {
 // brief prints the default report.
 func (t *textReport) brief() {
 	t.header()
+	t.changes(maxItems)
 	failures, known, warnings := t.r.triage()
 	inFull := failures[:min(len(failures), maxWholeFindings)]
 	if len(failures)+len(warnings) <= maxFewFindings {
@@ -124,6 +129,7 @@ func (t *textReport) conclusion() {
 	}
 	t.hang("", strings.TrimSpace(t.r.footer()+". "+t.r.headline().Rest), layout.Dim)
 	t.hang("", t.sentence(), nil)
+	t.gateConclusion()
 }
 
 func (t *textReport) sentence() string {
@@ -131,6 +137,10 @@ func (t *textReport) sentence() string {
 	if t.r.Target.Embedded {
 		h.Detail += " This is " + t.r.subject().Embedded() + "."
 	}
+	return t.announcement(h)
+}
+
+func (t *textReport) announcement(h headline) string {
 	return t.paint(styleOf(h.verdict()).Bold(), strings.ToUpper(h.Head)) + ": " + h.Detail
 }
 

@@ -13,6 +13,7 @@ import (
 // everything prints the verbose report.
 func (t *textReport) everything() {
 	t.header()
+	t.changes(maxEntries)
 	if t.r.Campaign == nil {
 		t.profile()
 	}

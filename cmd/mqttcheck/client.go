@@ -39,7 +39,7 @@ With neither flag it tests the embedded reference client. Selectors limit the ru
 
 Exit codes:
   0    no statement failed
-  1    at least one statement failed that is not in --baseline
+  1    a statement failed or, with --baseline, there is a regression
   2    wrong usage, file or output path
   3    the client does not connect, or exits, hangs or floods at once
   4    none failed, but there is an error, an inconclusive check or an early end

@@ -71,7 +71,7 @@ func newCompare() *cobra.Command {
 	}
 	cmd.Flags().StringVar(&html, "html", "", "write the comparison to `FILE` as one page")
 	cmd.Flags().StringVar(&markdown, "markdown", "", "write the comparison to `FILE` as Markdown that fits a pull-request comment")
-	cmd.Flags().BoolVar(&failOnRegression, "fail-on-regression", false, "exit with 1 if the second of two results has a failure that the first has not")
+	cmd.Flags().BoolVar(&failOnRegression, "fail-on-regression", false, "exit with 1 if the second of two results has a regression since the first")
 	return cmd
 }
 
@@ -96,7 +96,7 @@ func regression(before, after reports.Named) error {
 	was, is := reports.Visible(before.Name), reports.Visible(after.Name)
 	switch n := reports.Regressions(before.Result, after.Result); {
 	case n > 0:
-		return exitf(exitFail, "regression: %s has failures that %s has not (%d)", is, was, n)
+		return exitf(exitFail, "regression: %s is worse than %s (%d); compare has no broker to replay that on", is, was, n)
 	case isStored(after.Result):
 		return exitf(exitUnsure, "%s is a stored result, which omits crashes, so a regression cannot be ruled out; "+
 			"give the result of run --json as the second file", is)

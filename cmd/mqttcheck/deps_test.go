@@ -40,6 +40,7 @@ var arrows = map[string][]string{
 	// From what a run has seen to its verdicts.
 	"internal/verdict/profile":    {"specs/judge", "specs/wire"},
 	"internal/verdict/causes":     {},
+	"internal/verdict/gate":       {"internal/verdict/grade", "internal/verdict/record", "specs/checkid"},
 	"internal/verdict/record":     {"specs/wire"},
 	"internal/verdict/dissect":    {"internal/base/words", "internal/verdict/record", "specs/wire"},
 	"internal/verdict/findings":   {"internal/verdict/dissect", "internal/verdict/record", "specs/normative", "specs/wire"},
@@ -74,7 +75,7 @@ var arrows = map[string][]string{
 	"reference":                  {"internal/base/network", "internal/base/waitlock", "reference/...", "github.com/coder/websocket", "golang.org/x/crypto/..."},
 
 	// Reports are of any broker: they read what the suite said, as data.
-	"reports": {"internal/verdict/causes", "internal/verdict/findings", "internal/verdict/dissect", "fuzz/script", "internal/mqtt/fields", "reports/internal/python", "internal/base/words", "github.com/onsi/ginkgo/v2/types", "internal/base/capture", "internal/base/layout", "internal/verdict/grade", "internal/verdict/record", "internal/verdict/specreport", "specs/normative", "specs/checkid", "specs/wire", "golang.org/x/text/..."},
+	"reports": {"internal/verdict/gate", "internal/verdict/causes", "internal/verdict/findings", "internal/verdict/dissect", "fuzz/script", "internal/mqtt/fields", "reports/internal/python", "internal/base/words", "github.com/onsi/ginkgo/v2/types", "internal/base/capture", "internal/base/layout", "internal/verdict/grade", "internal/verdict/record", "internal/verdict/specreport", "specs/normative", "specs/checkid", "specs/wire", "golang.org/x/text/..."},
 
 	"reports/internal/python": {"fuzz/script", "internal/mqtt/fields", "internal/mqtt/peer", "specs/wire"},
 
@@ -92,7 +93,7 @@ var arrows = map[string][]string{
 	"internal/engine/soak/ledger": {"internal/verdict/causes", "internal/base/words", "specs/wire"},
 
 	// The engine. It knows a broker by its address, and no exit code.
-	"specs/runner":              {"internal/engine/incident", "internal/engine/testserver", "internal/mqtt/listener", "internal/verdict/evidence", "internal/engine/reduce", "specs/checkid", "internal/engine/supervisor", "internal/verdict/record", "internal/base/network", "internal/engine/manners", "internal/base/setup", "internal/engine/catalog", "internal/engine/control", "internal/engine/files", "internal/base/layout", "internal/engine/message", "internal/engine/preflight", "internal/proc", "internal/mqtt/protocol", "internal/engine/scheduler", "internal/base/target", "internal/base/version", "reports", "specs/normative", "specs/probe", "specs/wire"},
+	"specs/runner":              {"internal/verdict/gate", "internal/mqtt/hazard", "specs", "internal/engine/incident", "internal/engine/testserver", "internal/mqtt/listener", "internal/verdict/evidence", "internal/engine/reduce", "specs/checkid", "internal/engine/supervisor", "internal/verdict/record", "internal/base/network", "internal/engine/manners", "internal/base/setup", "internal/engine/catalog", "internal/engine/control", "internal/engine/files", "internal/base/layout", "internal/engine/message", "internal/engine/preflight", "internal/proc", "internal/mqtt/protocol", "internal/engine/scheduler", "internal/base/target", "internal/base/version", "reports", "specs/normative", "specs/probe", "specs/wire"},
 	"internal/engine/replay":    {"fuzz/play", "fuzz/script", "internal/guard", "internal/mqtt/...", "internal/permit", "internal/verdict/...", "specs/judge", "specs/probe", "specs/wire"},
 	"internal/engine/reduce":    {"fuzz/play", "fuzz/script", "fuzz/shrink", "internal/base/network", "internal/base/waitlock", "internal/engine/replay", "internal/mqtt/...", "internal/permit", "internal/verdict/...", "reports", "specs/judge", "specs/probe", "specs/wire"},
 	"internal/engine/scriptrun": {"internal/engine/supervisor", "fuzz/finding", "fuzz/play", "fuzz/script", "internal/base/words", "internal/engine/control", "internal/engine/replay", "internal/mqtt/...", "internal/permit", "internal/verdict/...", "reports", "specs/judge", "specs/normative", "specs/probe", "specs/wire"},
@@ -102,7 +103,7 @@ var arrows = map[string][]string{
 	"internal/engine/preflight": {"internal/engine/supervisor", "internal/verdict/evidence", "specs/checkid", "internal/mqtt/peer", "internal/verdict/profile", "internal/base/words", "internal/verdict/record", "internal/base/waitlock", "internal/guard", "internal/permit", "internal/base/setup", "internal/proc", "internal/base/sockerr", "internal/mqtt/protocol", "internal/base/target", "reports", "specs/judge", "specs/probe", "specs/wire"},
 	"internal/engine/control":   {"internal/engine/supervisor", "internal/mqtt/peer", "internal/base/sockerr", "internal/mqtt/protocol", "specs/probe", "specs/wire"},
 	"internal/base/capture":     {"github.com/gopacket/gopacket/..."},
-	"internal/engine/files":     {"internal/engine/files/stamp", "golang.org/x/text/...", "internal/engine/message", "reports"},
+	"internal/engine/files":     {"internal/verdict/gate", "internal/engine/files/stamp", "golang.org/x/text/...", "internal/engine/message", "reports"},
 	"internal/base/layout":      {"github.com/charmbracelet/x/ansi", "golang.org/x/term"},
 	"internal/engine/message":   {"reports"},
 	"internal/base/nearest":     {"specs/normative"},
@@ -129,7 +130,7 @@ var arrows = map[string][]string{
 	"internal/base/stack":        {},
 	"internal/mqtt/hazard":       {"specs/wire"},
 	"internal/engine/supervisor": {"internal/base/stack", "internal/proc"},
-	"internal/engine/incident":   {"internal/engine/supervisor", "internal/verdict/grade", "internal/verdict/evidence", "internal/base/waitlock", "internal/engine/control", "internal/engine/preflight", "internal/mqtt/hazard", "internal/verdict/record", "reports", "specs/probe", "specs/wire"},
+	"internal/engine/incident":   {"internal/verdict/gate", "internal/engine/supervisor", "internal/verdict/grade", "internal/verdict/evidence", "internal/base/waitlock", "internal/engine/control", "internal/engine/preflight", "internal/mqtt/hazard", "internal/verdict/record", "reports", "specs/probe", "specs/wire"},
 
 	// Virtual time for tests.
 	"internal/base/quota":      {},
@@ -163,6 +164,7 @@ var banned = map[string]map[string]string{
 	"reference/core":             impure,
 	"internal/verdict/assess":    impure,
 	"internal/verdict/grade":     impure,
+	"internal/verdict/gate":      impure,
 	"reference/internal/server":  impure,
 	"reference/internal/defects": impure,
 	"reference/store":            {"testing": "it is a product"},
@@ -178,6 +180,7 @@ var calls = map[string]map[string]string{
 	"reference/core":             clocks,
 	"internal/verdict/assess":    clocks,
 	"internal/verdict/grade":     clocks,
+	"internal/verdict/gate":      clocks,
 	"reference/internal/server":  clocks,
 	"reference/internal/defects": clocks,
 }

@@ -18,7 +18,7 @@ const (
 )
 
 // exitHelp explains the codes at the end of the help.
-const exitHelp = "Exit codes:\n  0    no statement failed\n  1    at least one statement failed that is not in --baseline\n  2    wrong usage, configuration, file or output path\n  3    the broker cannot be reached, is not an MQTT broker, refuses the credentials, delivers\n       no message, or died\n  4    none failed, but there is an error, an inconclusive check or an early end\n  5    nothing was tested: no check matches, all are skipped, or no requested version is offered\n  130  interrupted; the results so far are reported"
+const exitHelp = "Exit codes:\n  0    no statement failed\n  1    a statement failed or, with --baseline, there is a regression\n  2    wrong usage, configuration, file or output path\n  3    the broker cannot be reached, is not an MQTT broker, refuses the credentials, delivers\n       no message, or died\n  4    none failed, but there is an error, an inconclusive check or an early end\n  5    nothing was tested: no check matches, all are skipped, or no requested version is offered\n  130  interrupted; the results so far are reported"
 
 // exitError is an error that decides the exit code. A nil err means that
 // everything there is to say has been said.

@@ -32,7 +32,7 @@ var flagGroups = []struct {
 	{"", "Checks", "skip depth slow max-time fail-fast no-reduce procs shuffle seed"},
 	{"", "Protocol and timing", "protocol-version timeout settle"},
 	{"", "Reports", "html json junit markdown reproducers annotations name text verbose quiet"},
-	{"", "Known failures", "baseline write-baseline strict"},
+	{"", "Baseline", "baseline write-baseline strict"},
 	{"", "TLS", "cafile capath cert key key-passphrase-file server-name insecure alpn"},
 	{"", "Starting the broker", "start start-timeout stop kill"},
 	{"", "Safety and limits", "safe exclusive allow-remote topic-prefix id-prefix"},

@@ -26,8 +26,8 @@ type outputFlags struct {
 
 // add adds the flags with which a suite reports.
 func (o *outputFlags) add(flags *pflag.FlagSet) {
-	flags.StringVar(&o.baseline, "baseline", "", "fail only on failures that are not listed in `FILE`")
-	flags.StringVar(&o.writeBaseline, "write-baseline", "", "add the failures to the baseline `FILE`, and remove the entries that are shown to be fixed")
+	flags.StringVar(&o.baseline, "baseline", "", "fail only on a regression since the baseline `FILE`")
+	flags.StringVar(&o.writeBaseline, "write-baseline", "", "record the behaviour in the baseline `FILE`, or update that file")
 	flags.StringVar(&o.json, "json", "", "write the result to `FILE` as JSON, or - for stdout")
 	settings.Declare(flags, settings.Shown, "baseline", "write-baseline", "json")
 	o.addRenderings(flags)

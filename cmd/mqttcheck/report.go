@@ -31,7 +31,8 @@ func newReport() *cobra.Command {
 		Long: "Renders the result of an earlier run, from --json of run, client, soak, fuzz or replay.\n" +
 			"RESULT.json may be - for standard input, FILE may be - for standard output. Without a FILE\n" +
 			"to write it prints the text report.\n\n" +
-			"It exits with 0 whatever the result. With --baseline it exits as the run would have.",
+			"It exits with 0 whatever the result. With --baseline it exits as the run would have, but it\n" +
+			"cannot replay a change.",
 		Example: "  mqttcheck report --verbose result.json\n  mqttcheck report --html report.html result.json\n  mqttcheck report --baseline known.txt --markdown - result.json >> \"$GITHUB_STEP_SUMMARY\"",
 		GroupID: "reports",
 		Args:    arguments(1, 1, "report takes one result.json; write it with mqttcheck run --json result.json"),
@@ -39,8 +40,8 @@ func newReport() *cobra.Command {
 	}
 	flags := cmd.Flags()
 	flags.SortFlags = false
-	flags.StringVar(&f.baseline, "baseline", "", "read the known failures from `FILE` instead of the run's baseline")
-	flags.StringVar(&f.writeBaseline, "write-baseline", "", "add the failures to the baseline `FILE`, and remove the entries that are shown to be fixed")
+	flags.StringVar(&f.baseline, "baseline", "", "compare the result with the baseline `FILE` instead of the run's baseline")
+	flags.StringVar(&f.writeBaseline, "write-baseline", "", "record the behaviour in the baseline `FILE`, or update that file")
 	flags.BoolVar(&f.text, "text", false, "print the text report as well")
 	f.addRenderings(flags)
 	addReproducers(flags, &f.reproducers)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/engine/control"
 	"github.com/mqttcheck/mqttcheck/internal/engine/files"
 	"github.com/mqttcheck/mqttcheck/internal/engine/incident"
 	"github.com/mqttcheck/mqttcheck/internal/engine/message"
@@ -46,6 +47,12 @@ func (p plan) connect(ctx context.Context, show *progress) (b *broker, err error
 func (p plan) start(ctx context.Context, hooks proc.Hooks, t probe.Target, show *progress) (*proc.Process, error) {
 	say := func(line string) { show.Say("%s", message.OneLine(line)) }
 	return proc.Start(ctx, *preflight.Supervised(hooks, t, p.Abort, say))
+}
+
+// watch has the supervisor notice a death, and test the broker by the control round trips.
+func (b *broker) watch(ctx context.Context, trips *control.Control) {
+	b.Broker.Control = trips.RoundTrip
+	b.Broker.Watch(ctx, trips.Connectors())
 }
 
 // stop ends the broker if the run has started it.

@@ -16,6 +16,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/engine/message"
 	"github.com/mqttcheck/mqttcheck/internal/engine/scheduler"
 	"github.com/mqttcheck/mqttcheck/internal/engine/testserver"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/gate"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/reports"
 )
@@ -52,14 +53,45 @@ func RunClient(ctx context.Context, c ClientConfig) (reports.Result, error) {
 
 	limited, cancel := context.WithDeadlineCause(ctx, started.Add(p.maxTime()), scheduler.ErrTimeUp)
 	defer cancel()
-	out := scheduler.RunClient(limited, scheduler.ClientOptions{
+	o := scheduler.ClientOptions{
 		Target: p.client, Procs: p.Procs, Network: network.Of(&c), Start: *testserver.StarterIn(&c), Abort: c.Abort,
 		Progress: show,
-	}, p.all, checks)
+	}
+	out := scheduler.RunClient(limited, o, p.all, checks)
+	tested := slices.DeleteFunc(slices.Clone(checks), func(c scheduler.Check) bool { return !out.Contacts[c.Version].Usable })
+	planCases(&out.Record, p.clientProfile(out), tested)
+	if isDevice := p.client.Listen != ""; len(tested) > 0 && out.Stopped == "" && !isDevice { // a device may need its user for each check
+		o.Progress = remarksOnly{show.progress}
+		p.repeatForBaselines(limited, &out.Record, time.Since(started), p.replayer(o), show.progress)
+		if ctx.Err() != nil {
+			out.Stopped = scheduler.StopInterrupted
+		}
+	}
 	record.Publish(ctx, out.Record)
 	info := p.clientInfo(out)
 	info.Started, info.Duration = started, time.Since(started)
 	return p.conclude(ctx, info, out, show)
+}
+
+// replayer plays some of the checks again. The first connection in each version measures the profile.
+func (p clientPlan) replayer(o scheduler.ClientOptions) replayer {
+	return func(ctx context.Context, ids []string) (record.Run, bool) {
+		wanted := slices.Clone(ids)
+		for _, id := range ids {
+			if version, _, _ := strings.Cut(id, "/"); gate.InProfile(id) {
+				wanted = append(wanted, version+"/"+testserver.FirstCheck)
+			}
+		}
+		out := scheduler.RunClient(ctx, o, p.all, among(p.all, wanted))
+		out.Record.Profile = p.clientProfile(out)
+		return out.Record, out.Stopped == ""
+	}
+}
+
+// clientProfile returns the cases of the versions that were tried.
+func (p clientPlan) clientProfile(out scheduler.ClientOutcome) []record.Attempt {
+	client := p.clientInfo(out).Broker
+	return featureCases(client, slices.Sorted(maps.Keys(client.Offered)))
 }
 
 // conclude builds and writes the result. A client that no check could run on is an error, unless its first

@@ -94,10 +94,10 @@ type Config struct {
 	Slow bool
 	// Strict counts warnings as failures.
 	Strict bool
-	// Baseline is a file of known failures, which do not fail the run.
+	// Baseline is a file that Reports.Baseline has recorded. Only a regression since then fails the run.
 	Baseline string
 
-	// MaxTime bounds the run, from the start of the broker to the last check. A run that it cuts short is
+	// MaxTime bounds the run, from the start of the broker to the last check or replay. A run that it cuts short is
 	// partial. The default is 10 minutes; 90 with slow checks, and 12 hours under a limit on connections.
 	MaxTime time.Duration
 	// FailFast ends the run at the first confirmed failure that the baseline does not accept.
@@ -149,8 +149,8 @@ type (
 // writes to standard output.
 type Reports struct {
 	JSON, JUnit, HTML, Markdown string
-	// Baseline receives the failures, for Config.Baseline. It keeps its comments and the entries
-	// of checks that did not run. An incomplete run leaves the file as it is.
+	// Baseline receives the behaviour of the broker, for Config.Baseline. For that the run plays its checks at
+	// least twice. The file keeps its comments and the entries of checks that did not run.
 	Baseline string
 	// Reproducers is a folder that receives an issue text for each failure, and a script and a
 	// Python file for each one that was reduced. It is created if its parent exists.

@@ -31,7 +31,8 @@ func (p plan) follower(profile preflight.Profile, reducer *reduce.Reducer, show 
 			}
 			announced[f.ID] = true
 		}
-		return len(announced) > 0
+		newDeath := slices.ContainsFunc(result.Findings, func(f reports.Finding) bool { return f.Severity == reports.Critical && !f.Known })
+		return len(announced) > 0 || newDeath
 	}
 }
 

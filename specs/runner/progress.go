@@ -38,7 +38,7 @@ func newProgress(out io.Writer, quiet bool) *progress {
 
 // begin takes in the number of checks.
 func (p *progress) begin(total int) {
-	p.total = total
+	p.done, p.total = 0, total
 	p.show()
 }
 
@@ -62,6 +62,13 @@ func (p *progress) Say(format string, args ...any) {
 	fmt.Fprintln(p.out, "mqttcheck:", message.OneLine(fmt.Sprintf(format, args...)))
 	if drawn {
 		p.show()
+	}
+}
+
+// Tell is Say for a line of progress, which a quiet run leaves out.
+func (p *progress) Tell(format string, args ...any) {
+	if !p.quiet {
+		p.Say(format, args...)
 	}
 }
 

@@ -11,6 +11,7 @@
 package runner
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -23,6 +24,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/engine/manners"
 	"github.com/mqttcheck/mqttcheck/internal/engine/preflight"
 	"github.com/mqttcheck/mqttcheck/internal/engine/scheduler"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/gate"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/reports"
 )
@@ -84,7 +86,7 @@ func (p plan) run(ctx context.Context, started time.Time, show *progress) (repor
 		return p.untested(b, started, err, true), runError{ErrNoBroker, err}
 	case b.Gone():
 		return p.untested(b, started, errors.New(incident.StopGone), true), ctx.Err()
-	case p.FailFast && b.Died():
+	case p.FailFast && b.Died() && gate.Among(p.known) == nil:
 		return p.untested(b, started, errors.New(scheduler.StopFailFast), false), ctx.Err()
 	}
 
@@ -110,24 +112,36 @@ func (p plan) run(ctx context.Context, started time.Time, show *progress) (repor
 		return reports.Result{}, err
 	}
 	trips := control.Calibrate(ctx, watched)
+	replays := brokerReplays{plan: p, broker: b, options: o, checks: checks, trips: trips, unmeasured: b.Target, show: show}
 	b.Target = o.Target
 	b.Idle = trips.Idle
-	b.Broker.Control = trips.RoundTrip
-	b.Broker.Watch(ctx, trips.Connectors())
+	b.watch(ctx, trips)
 	defer b.Broker.StopWatching()
 	reducer := p.newReducer(ctx, b, &o, show)
 	o.Interim = p.follower(b.Profile, reducer, show)
 	show.begin(len(checks))
+	began := time.Now()
 	out := scheduler.Run(ctx, o, checks)
 	show.finish()
+	out.Record.Trials = selectedTrials(b.Trials, checks)
+	out.Record.Leftovers = append(out.Record.Leftovers, b.Leftovers...)
+	planCases(&out.Record, p.profileCases(b.Profile), checks)
+	if out.Stopped == "" || out.Stopped == scheduler.StopTimeUp || out.Stopped == scheduler.StopFailFast {
+		if reducer != nil {
+			reducer.Yield()
+		}
+		replays.options.Batches = out.Batches
+		p.repeatForBaselines(ctx, &out.Record, time.Since(began), replays.replay, show)
+	}
 
 	info := p.info(b.Profile)
 	info.Started, info.Duration = started, time.Since(started)
+	if replays.stopped != scheduler.StopTimeUp { // the verdicts do not need the replays
+		out.Stopped = cmp.Or(replays.stopped, out.Stopped)
+	}
 	info.PartialReason = out.Stopped
 	info.Interrupted = out.Stopped == scheduler.StopInterrupted
 	info.BrokerGone = out.Stopped == incident.StopGone || out.Stopped == incident.StopNoRestart
-	out.Record.Trials = selectedTrials(b.Trials, checks)
-	out.Record.Leftovers = append(out.Record.Leftovers, b.Leftovers...)
 	*record.In(&info) = out.Record
 	b.addOutages(&info)
 	if reducer != nil {

@@ -81,6 +81,10 @@ func test(t *testing.T, startsPrograms bool, run func(context.Context) (reports.
 		}
 		_ = reports.FindingText(t.Output(), result, f, reports.TextOptions{}) // the output of a test does not fail
 	}
+	if b := result.Baseline; b != nil && b.Gate != nil {
+		acceptedEnd = result.Run.ExitCode == 0
+		reportGate(t, result)
+	}
 	for _, left := range result.Leftovers {
 		t.Logf("mqttcheck: left on the broker: %s %q", left.Kind, left.Name)
 	}
@@ -93,6 +97,18 @@ func test(t *testing.T, startsPrograms bool, run func(context.Context) (reports.
 		t.Error("mqttcheck: nothing was tested: each selected check needs something that the run was not given")
 	}
 	return result
+}
+
+// reportGate logs the changes since a recorded baseline. Not every regression is the failure of a statement.
+func reportGate(t *testing.T, r reports.Result) {
+	t.Helper()
+	for _, c := range r.Baseline.Gate.Changes {
+		cases := strings.Join(c.Cases[:min(len(c.Cases), 1)], "")
+		t.Logf("mqttcheck: %s", reports.Visible(fmt.Sprintf("%s %s: was %s, now %s", c.Kind, cases, c.Was, c.Now)))
+	}
+	if r.Run.ExitCode != 0 {
+		t.Errorf("mqttcheck: the run does not meet %s; to accept the changes, set Reports.Baseline to that file", r.Baseline.File)
+	}
 }
 
 // exitNothingTested is the exit code of a result in which every check was skipped.

@@ -3,7 +3,9 @@ package compat_test
 import (
 	"encoding/json"
 	"fmt"
+	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -29,6 +31,7 @@ func TestStatementKeysAndCheckIDsAreKept(t *testing.T) {
 		keys, ids = append(keys, s.ID), append(ids, s.CheckIDs...)
 	}
 	keeps(t, "check-ids.txt", ids)
+	listsLaterChecks(t, "check-ids.txt", ids)
 	keeps(t, "statements.txt", keys)
 	keeps(t, "fields-list.txt", fields(t, data))
 }
@@ -97,6 +100,23 @@ func TestNamesOfTheClientSuiteAreKept(t *testing.T) {
 		}
 	}
 	keeps(t, "client-check-ids.txt", ids)
+	listsLaterChecks(t, "client-check-ids.txt", ids)
 	keeps(t, "client-defects.txt", defects)
 	keeps(t, "client-policies.txt", policies)
+}
+
+// listsLaterChecks demands that package reports knows each check that the last release with lists of failures lacks.
+func listsLaterChecks(t *testing.T, file string, ids []string) {
+	t.Helper()
+	if otherTree {
+		return
+	}
+	const release = "94d49c97"
+	old := lines(string(read(t, filepath.Join("testdata", release, "surface", file))))
+	later := lines(string(read(t, "../../reports/later_checks.tsv")))
+	for _, id := range ids {
+		if line := id + "\t" + release; !slices.Contains(old, id) && !slices.Contains(later, line) {
+			t.Errorf("add the line %q to reports/later_checks.tsv", line)
+		}
+	}
 }

@@ -12,34 +12,38 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/reference/core"
-	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/runner"
 )
 
 var sets = flag.Int("sets", 100, "how many sets TestSetsOfDefects draws with -all")
 
 const (
-	setSize = 5
+	// knownDefects is the number of narrow defects that a baseline is recorded with, beside one race.
+	knownDefects = 3
 	// narrowPercent is the largest share of the suite's checks that a narrow defect disturbs.
 	narrowPercent = 5
 	// caughtPercent is the least share of the sets in which the last defect has to fail the baseline of the others.
 	caughtPercent = 95
 )
 
-// This test runs the suite on brokers with five random narrow defects. Nothing fails that they
-// do not violate. A baseline for four of them holds for those four, and nearly always fails with the
-// fifth: one defect can hide another. Without -all one set meets the checks of its own statements.
+// races are the defects that strike only now and then.
+var races = []string{"connack-race", "unsuback-code-race", "takeover-race", "disconnect-race"}
+
+// This test runs the suite on brokers with a race and four random narrow defects. Nothing fails that they do not
+// violate. A baseline without the last defect holds for the others, and nearly always fails with the last, although
+// that violates a statement which fails already. One defect can hide another, so not every set has to fail.
+// Without -all one set meets the checks of its own statements.
 func TestSetsOfDefects_Integration(t *testing.T) {
 	tier.Integration(t)
 	p := newProver(t)
 	if !*all {
 		var set []core.Defect
 		var selectors []string
-		for _, name := range []string{"dup-forwarded", "quota-grows", "no-local-ignored", "share-gets-retained", "unsubscribe-case-blind"} {
+		for _, name := range []string{"unsuback-code-race", "dup-forwarded", "no-local-ignored", "quota-grows", "quota-by-pubrec"} {
 			d := lookup(t, name)
 			set, selectors = append(set, d), append(selectors, p.own(d)...)
 		}
-		if !trySet(t, set, quick(selectors)) {
+		if !trySet(t, set, quick(append(selectors, set[0].Breaks[0]))) {
 			t.Error("the baseline of four defects accepts the fifth")
 		}
 		return
@@ -86,25 +90,12 @@ func trySet(t *testing.T, set []core.Defect, c runner.Config) (caught bool) {
 	shuffled := c
 	shuffled.Shuffle, shuffled.Seed = true, int64(hash(known.defects...))
 	if again := known.judge(t, shuffled); again.ExitCode() != 0 {
-		t.Errorf("exit code %d on the broker of the baseline, which lacks %q", again.ExitCode(), unknown(again))
+		t.Errorf("exit code %d on the broker of the baseline, with %q", again.ExitCode(), changes(again, ""))
 	}
 
 	result := withDefects(set...).judge(t, c)
 	demandOnlyViolated(t, result, set)
 	return result.ExitCode() == 1
-}
-
-// unknown lists the checks that decide against their statements, and that the baseline does not accept.
-func unknown(result reports.Result) (list []string) {
-	for _, st := range result.Statements {
-		for _, c := range st.Checks {
-			against := c.Verdict == reports.Fail || c.Verdict == reports.Inconclusive || c.Verdict == reports.Error
-			if against && c.Verdict == st.Verdict && !c.Known && !c.Elsewhere {
-				list = append(list, fmt.Sprint(c.Verdict, " ", st.ID, " ", c.ID, " ", c.Cause, ": ", c.Reason))
-			}
-		}
-	}
-	return list
 }
 
 // narrowDefects draws from the narrow defects. A defect is narrow if it fails a plain run, and the
@@ -116,14 +107,32 @@ type narrowDefects struct {
 	disturbed map[string]map[string]bool // by defect: the names of checks
 }
 
-func (n *narrowDefects) draw(t *testing.T, random *rand.Rand) (set []core.Defect) {
+// draw returns a race, some narrow defects, and last a narrow defect that shares a statement with one of those. No
+// two of them override the same decision of the server, because only the later one would act.
+func (n *narrowDefects) draw(t *testing.T, random *rand.Rand) []core.Defect {
 	defects := provable()
-	for _, i := range random.Perm(len(defects)) {
-		if len(set) < setSize && n.isNarrow(t, defects[i]) {
-			set = append(set, defects[i])
+	for {
+		set := []core.Defect{lookup(t, races[random.IntN(len(races))])}
+		fits := func(d core.Defect) bool {
+			clashes := func(other core.Defect) bool { return other.Name == d.Name || overlap(other.Replaces(), d.Replaces()) }
+			return !slices.ContainsFunc(set, clashes) && n.isNarrow(t, d)
+		}
+		for _, i := range random.Perm(len(defects)) {
+			if len(set) <= knownDefects && fits(defects[i]) {
+				set = append(set, defects[i])
+			}
+		}
+		for _, i := range random.Perm(len(defects)) {
+			shares := func(known core.Defect) bool { return overlap(known.Breaks, defects[i].Breaks) }
+			if slices.ContainsFunc(set[1:], shares) && fits(defects[i]) {
+				return append(set, defects[i])
+			}
 		}
 	}
-	return set
+}
+
+func overlap(a, b []string) bool {
+	return slices.ContainsFunc(a, func(s string) bool { return slices.Contains(b, s) })
 }
 
 func (n *narrowDefects) isNarrow(t *testing.T, d core.Defect) bool {
@@ -143,30 +152,11 @@ func (n *narrowDefects) isNarrow(t *testing.T, d core.Defect) bool {
 // the set have the same, so the baseline has met every check that the last defect can fail.
 func (n *narrowDefects) selectors(set []core.Defect) (ids []string) {
 	names := map[string]bool{}
-	for _, d := range set {
+	ids = []string{set[0].Breaks[0]} // the race
+	for _, d := range set[1:] {
 		maps.Copy(names, n.disturbed[d.Name])
 		ids = append(ids, slices.DeleteFunc(n.own(d), n.isDeep)...)
 	}
 	maps.Copy(names, n.screen.company(n.all, names))
 	return append(ids, n.named(names)...)
-}
-
-// A baseline for one fault does not accept a second that only scenarios show, under the same statement.
-func TestASecondFaultOfAStatementFailsTheBaseline_Integration(t *testing.T) {
-	tier.Integration(t)
-	for _, tc := range []struct{ known, added, statement, family string }{
-		{"quota-by-pubrec", "receive-maximum-carried-over", "v5/MQTT-3.3.4-9", "v5/journey/in-flight"},
-		{"unsubscribe-undone-by-resume", "replaced-survives-removal", "v5/MQTT-3.10.4-2", "v5/sequence/subscriptions"},
-	} {
-		t.Run(tc.added, func(t *testing.T) {
-			set := []core.Defect{lookup(t, tc.known), lookup(t, tc.added)}
-			if !violates(set[0], tc.statement) || !violates(set[1], tc.statement) {
-				t.Fatalf("both defects have to violate %s", tc.statement)
-			}
-
-			if !trySet(t, set, runner.Config{Select: append(newProver(t).own(set[0]), tc.family)}) {
-				t.Errorf("the baseline of %s accepts it", tc.known)
-			}
-		})
-	}
 }

@@ -9,6 +9,8 @@ import (
 
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
+
+	"github.com/mqttcheck/mqttcheck/internal/verdict/gate"
 )
 
 // Format is a kind of output. An output replaces a file only if the file is empty or has the same format.
@@ -51,7 +53,7 @@ func isBaseline(head []byte) bool {
 		words := bytes.Fields(line)
 		switch {
 		case len(words) == 0 || words[0][0] == '#':
-		case string(words[0]) == "fail" || string(words[0]) == "inconclusive":
+		case string(words[0]) == "fail" || string(words[0]) == "inconclusive" || gate.IsLine(string(line)):
 			entries++
 		default:
 			others++

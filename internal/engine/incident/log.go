@@ -7,6 +7,7 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/internal/engine/supervisor"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/hazard"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/gate"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -166,7 +167,9 @@ func (l *Log) Incidents() (list []reports.Incident) {
 	for _, in := range l.incidents {
 		out := in.Incident
 		out.Checks = ids(in.suspects)
-		out.Site += in.input
+		if in.input != "" {
+			out.Site += gate.After + in.input
+		}
 		list = append(list, out)
 	}
 	return list

@@ -38,8 +38,9 @@ type Check struct {
 	// Wanted says which violations of a family's scenarios the run reports.
 	Wanted record.Selection
 
-	spec    string // of a scenario, whose Name is its id: the Name of the spec that plays it
-	section int    // the function of package specs that registers it
+	spec    string   // of a scenario, whose Name is its id: the Name of the spec that plays it
+	only    []string // of a family: the ids of the scenarios to play in place of its own list
+	section int      // the function of package specs that registers it
 	listed  record.Check
 }
 

@@ -99,7 +99,7 @@ func RunClient(ctx context.Context, o ClientOptions, all, checks []Check) Client
 
 	out := ClientOutcome{Record: record.Run{Timeout: o.Target.Timeout, Attempts: r.attempts}, Contacts: r.contacts}
 	if ctx.Err() != nil {
-		out.Stopped = stopReason(ctx)
+		out.Stopped = StopOf(ctx)
 	}
 	return out
 }
@@ -160,7 +160,7 @@ func (r *clientRun) play(
 		}
 	})
 	if r.device() && a.Interrupted && awaited != "" && len(a.Violations()) == 0 {
-		a.Obstacle, a.Why = record.RunEnded, stopReason(ctx)+" while waiting for "+awaited
+		a.Obstacle, a.Why = record.RunEnded, StopOf(ctx)+" while waiting for "+awaited
 	}
 	return a, profile
 }
@@ -265,7 +265,7 @@ func (r *clientRun) secondAttempts(ctx context.Context, checks []Check) {
 			a.Repeat = true
 			if a.Interrupted {
 				a.Obstacle = record.RunEnded
-				a.Why = stopReason(ctx)
+				a.Why = StopOf(ctx)
 			}
 			r.locked(func() {
 				r.add(a)

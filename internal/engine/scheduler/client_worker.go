@@ -39,7 +39,7 @@ func (w *clientWorker) play(
 	failed := func(why string) (record.Attempt, testserver.Profile) {
 		a.Obstacle, a.Why = record.ChildFailed, why
 		if ctx.Err() != nil {
-			a.Obstacle, a.Why = record.RunEnded, stopReason(ctx)
+			a.Obstacle, a.Why = record.RunEnded, StopOf(ctx)
 		}
 		return a, profile
 	}
@@ -105,11 +105,4 @@ func (w *clientWorker) stop(ctx context.Context) {
 	for w.child != nil {
 		w.next(ctx)
 	}
-}
-
-func stopReason(ctx context.Context) string {
-	if context.Cause(ctx) == ErrTimeUp {
-		return StopTimeUp
-	}
-	return StopInterrupted
 }

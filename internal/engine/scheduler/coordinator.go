@@ -30,10 +30,9 @@ type coordinator struct {
 	seenTypes *seenTypes
 	timetable timetable
 
-	batches int
-	died    map[string]bool // checks that run in a child of their own because one died
-	shared  time.Time       // when several checks last ran at a time
-	stop    string          // why it ends early
+	died   map[string]bool // checks that run in a child of their own because one died
+	shared time.Time       // when several checks last ran at a time
+	stop   string          // why it ends early
 
 	events           chan event
 	tick             <-chan time.Time
@@ -88,7 +87,7 @@ func (c *coordinator) run(ctx context.Context, checks []Check) Outcome {
 	c.tick = tick.C
 	c.interrupt = ctx.Done()
 	c.abort = c.Abort
-	c.whyInterrupted = func() string { return stopOf(ctx) }
+	c.whyInterrupted = func() string { return StopOf(ctx) }
 
 	run := halted{c: c, kinds: map[string]kind{}}
 	recovery := incident.NewRecovery(c.Investigator, run)
@@ -103,14 +102,14 @@ func (c *coordinator) run(ctx context.Context, checks []Check) Outcome {
 			break
 		}
 		recovery.Resolve(ctx, outage)
-		if c.FailFast && c.Investigator.Died() { // no baseline accepts a death
+		if c.FailFast && c.Investigator.Died() && c.ledger.deathFails() {
 			c.end(StopFailFast)
 		}
 	}
 	recovery.Hunt(ctx)
 	c.account()
 
-	return Outcome{Record: c.ledger.recorded, Stopped: c.stop, Crowded: c.capacity.crowded}
+	return Outcome{Record: c.ledger.recorded, Stopped: c.stop, Crowded: c.capacity.crowded, Batches: c.Batches}
 }
 
 // drive runs what is queued until all of it has its verdict, the broker fails a control

@@ -9,8 +9,8 @@ import (
 // ErrTimeUp is the cause of a context that Options.Deadline has ended.
 var ErrTimeUp = errors.New(StopTimeUp)
 
-// stopOf says why a context has ended the run.
-func stopOf(ctx context.Context) string {
+// StopOf says why a context has ended the run.
+func StopOf(ctx context.Context) string {
 	if errors.Is(context.Cause(ctx), ErrTimeUp) {
 		return StopTimeUp
 	}

@@ -120,7 +120,7 @@ func (c *coordinator) idle(k kind, version string) (*worker, error) {
 }
 
 func (c *coordinator) give(w *worker, k kind, checks []Check, permits permit.Share) {
-	c.batches++
+	c.Batches++
 	w.permits = permits.Size()
 	w.kind = k
 	w.busy = true
@@ -137,8 +137,8 @@ func (c *coordinator) give(w *worker, k kind, checks []Check, permits permit.Sha
 	target := c.Target
 	// A number of its own for each batch: its topics and Client Identifiers
 	// occur nowhere else in the run.
-	target.Shard = c.batches
-	w.shard = c.batches
+	target.Shard = c.Batches
+	w.shard = c.Batches
 	w.unseen = c.seenTypes.unseen()
 	if first := c.ledger.results[checks[0].Name]; first != nil { // a second run
 		w.unseen = nil
@@ -155,6 +155,7 @@ func (c *coordinator) give(w *worker, k kind, checks []Check, permits permit.Sha
 		w.plays = c.timetable.scenarioTime(k, w.began)
 		target.ScenariosAtOnce = w.quota
 		target.ScenarioTime = w.plays
+		target.Scenarios = first.only
 	case first.spec != "":
 		w.scenario = first.ID
 		target.Scenarios = []string{first.ID}

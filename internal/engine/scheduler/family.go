@@ -29,6 +29,12 @@ func (c Check) Scenario(id string) Check {
 	return c
 }
 
+// Only returns a family spec that plays just the scenarios with these ids.
+func (c Check) Only(ids []string) Check {
+	c.only = ids
+	return c
+}
+
 // scenarioRoom is how many scenarios the broker is given at a time.
 func (c *capacity) scenarioRoom() int {
 	slots := c.queues.slots()

@@ -51,6 +51,11 @@ func (l *ledger) settled(r *result, quiet bool) bool {
 	return !r.pending && len(l.log.Open(r.ID)) == 0 && !l.capacity.limited(r) && (quiet || !r.facts.Waits.NoRoom && !unexplained)
 }
 
+// deathFails tells whether the run fails with the incidents so far. A recorded baseline can accept a death.
+func (l *ledger) deathFails() bool {
+	return l.Interim == nil || l.Interim(Interim{Incidents: l.Investigator.Incidents()})
+}
+
 // announce calls Options.Interim if there is news, and tells whether the news fails the run.
 func (l *ledger) announce(now time.Time, quiet bool) (failed bool) {
 	in := &l.interim

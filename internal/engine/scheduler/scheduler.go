@@ -36,6 +36,8 @@ type Options struct {
 	Abort      <-chan struct{}
 	Progress   Progress
 	LateDeaths LateDeaths
+	// Batches is how many batches earlier runs with the same target have had. Each batch has topics of its own.
+	Batches int
 }
 
 // LateDeaths says whether a broker can die some seconds after the check that causes it. By default
@@ -64,6 +66,8 @@ type Outcome struct {
 	Stopped string // why the run ended early; empty if it did not
 	// Crowded tells that the broker has run out of connections.
 	Crowded bool
+	// Batches is Options.Batches for a further run.
+	Batches int
 }
 
 // Run runs the checks. When ctx ends, the children clean up and stop.

@@ -39,7 +39,7 @@ func NewLog(timeout time.Duration) *Log {
 
 // Add enters an attempt, and tells whether it is now the one that counts for its check.
 func (l *Log) Add(a record.Attempt) bool {
-	a = obstructed(a)
+	a = Obstructed(a)
 	e := l.byID[a.ID]
 	switch {
 	case a.Void:
@@ -54,14 +54,14 @@ func (l *Log) Add(a record.Attempt) bool {
 		if a.Obstacle == record.RunEnded || a.Obstacle == record.ChildFailed { // nothing has shown that the limit was the cause
 			e.counting.Conditions = a.Conditions
 		}
-		e.others = append(e.others, obstructed(e.counting))
+		e.others = append(e.others, Obstructed(e.counting))
 	case a.Obstacle == record.LaterIncident: // it has the facts of the counting attempt once more
 		if Alone(e.counting, false) != record.Pass {
 			return false
 		}
 		l.leaveUnconfirmed(e, a.Why)
 		e.others = append(e.others, e.counting)
-		a = obstructed(record.Attempt{Check: a.Check, Conditions: a.Conditions, Duration: a.Duration, Trace: a.Trace})
+		a = Obstructed(record.Attempt{Check: a.Check, Conditions: a.Conditions, Duration: a.Duration, Trace: a.Trace})
 	case a.Obstacle != "":
 		l.leaveUnconfirmed(e, a.Why)
 		e.others = append(e.others, a)

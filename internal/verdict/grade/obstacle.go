@@ -11,9 +11,9 @@ import (
 // OthersUnharmed are the statements that a broker violates if one client makes it stop serving others.
 var OthersUnharmed = []string{"v311/4.8-transient-error-others", "v5/4.13.1-other-sessions-unharmed"}
 
-// obstructed applies the rule NoFairAttempt. An attempt with an obstacle cannot pass, but it keeps the violations
+// Obstructed applies the rule NoFairAttempt. An attempt with an obstacle cannot pass, but it keeps the violations
 // that its packets prove. Any other violation is excused if the obstacle explains it, and else stays unconfirmed.
-func obstructed(a record.Attempt) record.Attempt {
+func Obstructed(a record.Attempt) record.Attempt {
 	if a.Obstacle == "" {
 		return a
 	}

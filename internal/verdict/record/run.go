@@ -21,6 +21,17 @@ type Run struct {
 	Reductions []Reduction `json:"reductions,omitempty"`
 	// Leftovers are those of all attempts and trials.
 	Leftovers []Leftover `json:"leftovers,omitempty"`
+
+	// The remaining fields are for the gate, and change no verdict.
+
+	// Planned has the ids of the checks and features that the run was to test.
+	Planned []string `json:"planned,omitempty"`
+	// Profile has an attempt for each feature and for the limits.
+	Profile []Attempt `json:"profile,omitempty"`
+	// Replays have played cases again, to record or to confirm them.
+	Replays []Run `json:"replays,omitempty"`
+	// Recording tells that a replay went through all cases of its run.
+	Recording bool `json:"recording,omitempty"`
 }
 
 // Carrier lets a public struct hold a Run without exporting anything. The struct embeds it.

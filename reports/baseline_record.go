@@ -1,0 +1,130 @@
+package reports
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/mqttcheck/mqttcheck/internal/verdict/gate"
+	"github.com/mqttcheck/mqttcheck/specs/normative"
+)
+
+// recordedBaseline returns the lines of a baseline that has the behaviour of the run, given those of the old file.
+func (r Result) recordedBaseline(old []string) []string {
+	if !gate.IsRecorded(old) {
+		old = r.withoutReleasedComments(old)
+	}
+	before, _ := gate.Parse(old) // it keeps an invalid line as a comment
+	rest := parseBaselineText(before.Rest)
+	sources := []Result{r}
+	if len(rest) > 0 {
+		sources = append(sources, r.WithBaseline("old", rest.entries()))
+	}
+	b := gate.Record(before, r.behaviour(), describeEntries(sources))
+	r.pruneReleased(b, rest)
+	return b.Lines()
+}
+
+// describeEntries takes the title of an entry from the first result, and the reason from any. Each reason is
+// written once under a title.
+func describeEntries(results []Result) gate.Describe {
+	index := results[0].findingIndex()
+	reasons := map[string][]string{} // by case and by family
+	for _, r := range results {
+		for _, s := range r.Statements {
+			for _, c := range s.Checks {
+				if id := cmp.Or(c.SeenIn, c.ID); c.KnownReason != "" && c.Verdict == Fail {
+					reasons[id] = append(reasons[id], c.KnownReason)
+				}
+			}
+		}
+		for _, f := range r.Findings {
+			if c, crashed := f.crash(); crashed && f.KnownReason != "" {
+				reasons[c.Kind+" "+c.Site] = append(reasons[c.Kind+" "+c.Site], f.KnownReason)
+			}
+		}
+	}
+	written := map[[2]string]bool{}
+	return func(e gate.Entry) (title, reason string) {
+		key := e.Case
+		if e.Kind == gate.KnownCrash {
+			key = e.Crash.Kind + " " + e.Crash.Site
+		}
+		title = results[0].entryTitle(index, e)
+		var fresh []string
+		for _, reason := range reasons[key] {
+			if !written[[2]string{title, reason}] {
+				written[[2]string{title, reason}] = true
+				fresh = append(fresh, oneLine(reason))
+			}
+		}
+		return title, strings.Join(fresh, "; ")
+	}
+}
+
+func (r Result) entryTitle(index findingIndex, e gate.Entry) string {
+	if e.Kind == gate.KnownCrash {
+		for _, f := range r.Findings {
+			if c, _ := f.crash(); c.Kind == e.Crash.Kind && c.Site == e.Crash.Site {
+				return f.title()
+			}
+		}
+	}
+	if f, found := index.of(e.Case, e.Fault); found {
+		return f.title()
+	}
+	if s, known := normative.Lookup(e.Fault.Statement); known {
+		return "Violations of " + s.Key + ": " + oneLine(s.Summary)
+	}
+	return ""
+}
+
+// pruneReleased removes the entries of earlier releases that the recorded behaviour replaces. An entry stays if
+// the run did not test it, if its reason would be lost, or if it accepts a whole statement.
+func (r Result) pruneReleased(b *gate.Baseline, rest baselineText) {
+	tested, plays := evidenceOf(r), r.behaviour().Plays
+	replaced := func(k Known) bool {
+		reasonKept := k.Reason == "" || slices.ContainsFunc(b.Entries, func(e gate.Entry) bool {
+			return strings.Contains(e.Reason, oneLine(k.Reason))
+		})
+		sameVersion := isAcceptable(k.Statement) || slices.Contains(r.Run.Versions, versionOf(k.Statement))
+		inRun := plays[familyOrCheck(k.id())] != nil || r.whole() && sameVersion
+		return !k.ofCampaign() && !k.acceptsStatement() && inRun && reasonKept
+	}
+	b.Rest = nil
+	var comments []string
+	for _, l := range rest {
+		switch {
+		case !l.isEntry():
+			comments = append(comments, l.text)
+			continue
+		case tested.fixed(l.Known) || replaced(l.Known):
+			b.Comments = append(b.Comments, comments...)
+		default:
+			b.Rest = append(slices.Concat(b.Rest, comments), l.text)
+		}
+		comments = nil
+	}
+	b.Comments = append(b.Comments, comments...)
+}
+
+// withoutReleasedComments returns the lines of an earlier release's baseline without the comments that
+// mqttcheck has written there.
+func (r Result) withoutReleasedComments(lines []string) (kept []string) {
+	ours := map[string]bool{}
+	for _, s := range normative.All() {
+		ours["# "+oneLine(s.Summary)] = true
+	}
+	beginnings := []string{"# Known failures of ", "# An entry is a verdict", "# A verdict and a statement alone", "# A comment at the end of an entry"}
+	for _, line := range lines {
+		line = strings.TrimSpace(line)
+		switch {
+		case ours[line] || slices.ContainsFunc(beginnings, func(b string) bool { return strings.HasPrefix(line, b) }):
+		case strings.HasPrefix(line, "##"): // a recorded baseline would take it for a title
+			kept = append(kept, "# "+line)
+		default:
+			kept = append(kept, line)
+		}
+	}
+	return kept
+}

@@ -1,0 +1,567 @@
+package reports
+
+// This file has the meaning of the baselines that releases up to 94d49c97 wrote. They list failures, and guess
+// whether a later failure is the same. Package gate decides for all baselines that a run writes today.
+
+import (
+	"cmp"
+	_ "embed"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/mqttcheck/mqttcheck/internal/verdict/causes"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/findings"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
+	"github.com/mqttcheck/mqttcheck/specs/checkid"
+)
+
+// id returns the id of the check that the line is about, or "" when it is about
+// every check of the statement.
+func (k Known) id() string {
+	if k.ofCampaign() {
+		return k.Check
+	}
+	if id, released := successor(versionOf(k.Statement), k.Check); released {
+		return checkid.ForStatement(k.Statement, id)
+	}
+	return checkid.ForStatement(k.Statement, k.Check)
+}
+
+// inBaseline returns how a broad line names a check. Of a scenario it has only the family:
+// which is the smallest that fails may change from run to run.
+func (c Check) inBaseline() string {
+	if family, ok := checkid.FamilySpec(c.ID); ok {
+		return family + "/*"
+	}
+	return cmp.Or(c.ID, c.Name)
+}
+
+// covered returns the checks that the line is about, whatever came of them, of
+// those of its statement as [checksByKey] has them.
+func (k Known) covered(checks map[string][]*Check) []*Check {
+	if list := checks[k.id()]; list != nil {
+		return list
+	}
+	// A check without an id is known by its name, which a comment may follow.
+	if _, released := successor(versionOf(k.Statement), k.Check); released || checks[k.Check] != nil {
+		return checks[k.Check]
+	}
+	if name, _, _ := strings.Cut(k.Check, " #"); name != "" {
+		return checks[name]
+	}
+	return nil
+}
+
+// checksByKey indexes the checks of a statement by id and by name; "" has all.
+func checksByKey(s Statement) map[string][]*Check {
+	index := map[string][]*Check{}
+	for i, c := range s.Checks {
+		if c.Elsewhere {
+			continue
+		}
+		for _, key := range []string{"", c.ID, oneLine(c.Name)} {
+			index[key] = append(index[key], &s.Checks[i])
+		}
+	}
+	return index
+}
+
+// expects tells whether the line accepts what came of a check that it covers.
+func (k Known) expects(v Verdict) bool {
+	return v == k.Verdict || v == Inconclusive
+}
+
+// compareWith marks the checks whose outcome was known, and finds the lines
+// that are of no use any more.
+func (r *Result) compareWith(file string, list []Known) {
+	r.Baseline = &Baseline{File: file, Fixed: []string{}}
+	broad, exact := map[string][]Known{}, map[string][]Known{}
+	seen := map[string]bool{}
+	for _, k := range list {
+		of := broad
+		if k.Exact {
+			of = exact
+		}
+		if line := k.String(); !seen[line] {
+			seen[line] = true
+			of[k.Statement] = append(of[k.Statement], k)
+		}
+	}
+	whole := r.whole()
+	if !r.subject().IsClient() { // only a broker has such findings
+		for _, kind := range acceptable {
+			r.compareFindings(broad[kind], whole)
+		}
+	}
+	for _, s := range r.Statements {
+		r.compareChecks(s, broad[s.ID], whole)
+	}
+	if len(broad) > 0 { // before the exact lines, which do not extend to related checks
+		r.acceptRelated()
+	}
+	tested := evidenceOf(*r)
+	for _, s := range r.Statements {
+		r.compareExactly(s, exact[s.ID], tested)
+	}
+	r.acceptLaterChecks(list)
+	if !r.subject().IsClient() { // each cause of a client is a fault of its own
+		r.acceptReattributed(list)
+		r.acceptConsequences()
+	}
+	r.compareBreakdowns(list)
+	r.markRestatements()
+}
+
+// compareFindings is compareWith for the lines on one kind of finding.
+func (r *Result) compareFindings(lines []Known, whole bool) {
+	for _, k := range lines {
+		recurred := false
+		for i, f := range r.Findings {
+			// Earlier releases blamed the last check for a stall that needs state from other checks.
+			if f.Kind == k.Statement && (k.Check == "" || len(f.Checks) == 0 || slices.Contains(f.Checks, k.Check)) {
+				r.Findings[i].Known, recurred = true, true
+				r.Findings[i].KnownReason = cmp.Or(f.KnownReason, k.Reason)
+			}
+		}
+		if recurred && k.Check != "" {
+			r.acceptCulprit(k)
+		}
+		otherVersion := strings.Contains(k.Check, "/") && !slices.Contains(r.Run.Versions, versionOf(k.Check))
+		if whole && !recurred && !otherVersion {
+			r.Baseline.Fixed = append(r.Baseline.Fixed, k.String())
+		}
+	}
+}
+
+// acceptCulprit accepts what came of the check that a line on an incident names. Whether the
+// check sees the harm before the run ends it is a matter of chance.
+func (r *Result) acceptCulprit(k Known) {
+	for _, s := range r.Statements {
+		for i, c := range s.Checks {
+			if c.ID == k.Check && (c.Verdict == Fail || c.Verdict == Inconclusive) {
+				s.Checks[i].Known = true
+			}
+		}
+	}
+}
+
+// acceptFor marks a check as known. The reason of its own line goes before any other.
+func (c *Check) acceptFor(k Known) {
+	c.Known = true
+	if c.KnownReason == "" || k.Reason != "" && k.id() == c.ID {
+		c.KnownReason = k.Reason
+	}
+}
+
+// markRestatements makes a failure that is known under its subject known wherever
+// else it shows.
+func (r *Result) markRestatements() {
+	known := map[[2]string]bool{}
+	for _, s := range r.Statements {
+		for _, c := range s.Checks {
+			known[[2]string{s.ID, c.ID}] = c.Known
+		}
+	}
+	for _, s := range r.Statements {
+		for i, c := range s.Checks {
+			if c.Elsewhere && c.Verdict == Fail {
+				s.Checks[i].Known = known[[2]string{c.Subject, c.ID}]
+			}
+		}
+	}
+}
+
+// compareChecks is compareWith for the broad lines on one statement. Any of them accepts what
+// the judge or the profile finds of it: in which check or scenario a violation shows is a matter of chance.
+func (r *Result) compareChecks(s Statement, lines []Known, whole bool) {
+	checks := checksByKey(s)
+	historyID := checkid.History(s.Version())
+	history := slices.DeleteFunc(slices.Clone(checks[""]), func(c *Check) bool {
+		return c.ID != historyID && !isTrial(c.ID) && !(c.generated() && c.Verdict != Pass)
+	})
+	var fixed []string
+	for _, k := range lines {
+		for _, c := range history {
+			if c.Verdict != Warn && (!c.generated() || k.expects(c.Verdict)) {
+				c.acceptFor(k)
+			}
+		}
+		// What the packets of all checks show may not have been asked for in a part of them.
+		_, scenario := checkid.FamilySpec(k.id())
+		ran, well := (k.id() == historyID || scenario && r.Run.Scenarios.Unplayed+r.Run.Scenarios.Skipped == 0) && whole && !s.Verdict.accuses(), true
+		for _, c := range k.covered(checks) {
+			bad := c.Verdict == Fail || c.Verdict == Inconclusive
+			ran, well = true, well && !bad && c.Verdict != Error && c.Verdict != Skip && c.Confirmation != intermittent && (whole || !c.sumsUp())
+			if bad && k.expects(c.Verdict) {
+				c.acceptFor(k)
+			}
+		}
+		if ran && well {
+			fixed = append(fixed, k.String())
+		}
+	}
+	if stillNeeded := slices.ContainsFunc(history, func(c *Check) bool { return c.Known }) && len(fixed) == len(lines); !stillNeeded {
+		r.Baseline.Fixed = append(r.Baseline.Fixed, fixed...)
+	}
+}
+
+// acceptRelated extends the broad lines to the checks that probably show the same faults.
+func (r *Result) acceptRelated() {
+	checks, violations := r.failedChecks()
+	for _, members := range findings.Related(violations) {
+		acceptScenarios(pick(checks, members))
+	}
+}
+
+// acceptScenarios accepts all failures of a group if broad lines accept those of its hand-written
+// checks, or without such checks all but its scenarios. The judge may charge the same fault to a more
+// general statement.
+func acceptScenarios(group []failedCheck) {
+	var written, others []*Check
+	for _, o := range group {
+		switch c := o.check; {
+		case c.Verdict != Fail || c.generated():
+		case c.ID == checkid.History(o.statement.Version()) || isTrial(c.ID):
+			others = append(others, c)
+		default:
+			written = append(written, c)
+		}
+	}
+	if len(written) == 0 {
+		written = others
+	}
+	if len(written) == 0 || slices.ContainsFunc(written, func(c *Check) bool { return !c.Known }) {
+		return
+	}
+	for _, o := range group {
+		o.check.Known = o.check.Verdict == Fail
+	}
+}
+
+// An exact entry of a baseline is "fail STATEMENT only CHECK [CAUSE]".
+const (
+	exactWord = "only"
+	// anyScenario may replace the id of a scenario, or its choices.
+	anyScenario = "*"
+)
+
+// orderCauses are the judge's rules on the order of packets. A broker that sends in a random order
+// passes many scenarios by luck, so the scenario says nothing about such a fault.
+var orderCauses = []string{causes.OutOfOrder, causes.RetransmittedOutOfOrder}
+
+// foundByJudge tells whether an id is that of a scenario or of a sum over all checks. Many faults
+// can fail those, so their entries have a cause. A hand-written check is known by its id alone.
+func foundByJudge(id string) bool {
+	_, scenario := checkid.FamilySpec(id)
+	return scenario || checkid.SumsUp(id) || id == anyScenario
+}
+
+// exactEntry returns the entry for a check of a statement that has failed or was inconclusive.
+func exactEntry(statement string, c Check) Known {
+	k := Known{Verdict: c.Verdict, Statement: oneLine(statement), Check: oneLine(c.ID), Exact: true, Reason: c.KnownReason}
+	switch {
+	case c.Verdict == Inconclusive:
+		k.Check = oneLine(c.inBaseline())
+	case c.ID == checkid.Format(versionOf(c.ID)):
+		k.Cause = record.PacketFormat
+	case foundByJudge(c.ID) && slices.Contains(orderCauses, c.Cause):
+		k.Check, k.Cause = anyScenario, c.Cause
+	case foundByJudge(c.ID):
+		k.Cause = anchorText(c.Cause)
+	}
+	return k
+}
+
+// acceptsExactly tells whether an exact entry accepts a check of its statement, given as its own entry.
+func (k Known) acceptsExactly(seen Known) bool {
+	switch {
+	case !k.expects(seen.Verdict):
+		return false
+	case !foundByJudge(seen.Check):
+		return k.id() == seen.Check
+	case seen.Verdict == Inconclusive: // it shows no fault
+		return true
+	case !foundByJudge(k.Check) || k.Cause != seen.Cause:
+		return false
+	}
+	// In which hand-written check the judge sees a violation, if in any, is a matter of chance.
+	return checkid.SumsUp(seen.Check) || k.Check == anyScenario || similarScenarios(k.Check, seen.Check)
+}
+
+// similarScenarios tells whether two scenarios with the same violation are taken for one fault. If a fault
+// does not show every time, the smallest failing scenario may have needless choices or larger numbers,
+// and a family may miss it. A scenario that fails without one of the known choices shows a new fault.
+func similarScenarios(known, seen string) bool {
+	knownFamily, knownChoices := choicesOf(known)
+	seenFamily, seenChoices := choicesOf(seen)
+	if len(knownChoices) == 0 {
+		return knownFamily == seenFamily
+	}
+	return isSubsequence(knownChoices, seenChoices)
+}
+
+// choiceNumber is the number in a choice such as count-7.
+var choiceNumber = regexp.MustCompile(`-\d+$`)
+
+// choicesOf splits the id of a scenario into its family and its choices or steps, without their numbers.
+func choicesOf(id string) (family string, choices []string) {
+	family, ok := checkid.FamilySpec(id)
+	rest := strings.TrimPrefix(id, family+"/")
+	if !ok || rest == "plain" || rest == anyScenario {
+		return family, nil
+	}
+	for choice := range strings.SplitSeq(rest, "/") {
+		choices = append(choices, choiceNumber.ReplaceAllString(choice, "-N"))
+	}
+	return family, choices
+}
+
+func isSubsequence(part, whole []string) bool {
+	for _, word := range whole {
+		if len(part) > 0 && part[0] == word {
+			part = part[1:]
+		}
+	}
+	return len(part) == 0
+}
+
+// leftOut tells whether the run has not selected the hand-written check of a known failure. The judge's
+// view of that fault is reported only without the check, so the baseline has no entry for it.
+func (e evidence) leftOut(k Known) bool {
+	_, ran := e.clean[k.id()]
+	return !ran && !e.whole() && k.Verdict == Fail && !foundByJudge(k.Check) && !isTrial(k.Check)
+}
+
+// compareExactly is compareWith for the exact entries of one statement.
+func (r *Result) compareExactly(s Statement, entries []Known, e evidence) {
+	for i, c := range s.Checks {
+		if c.Elsewhere || c.Verdict != Fail && c.Verdict != Inconclusive {
+			continue
+		}
+		seen := exactEntry(s.ID, c)
+		seen.Check = c.ID
+		for _, k := range entries {
+			if k.acceptsExactly(seen) || c.ID == checkid.History(s.Version()) && e.leftOut(k) {
+				s.Checks[i].acceptFor(k)
+			}
+		}
+	}
+	// The advice does not wait for a deep run, as the removal of an entry does.
+	allPlayed := r.whole() && r.Run.Scenarios.Unplayed+r.Run.Scenarios.Skipped == 0
+	for _, k := range entries {
+		clean, ran := e.clean[familyOrCheck(k.Check)]
+		mayHaveMoved := ran && !clean && !checkid.SumsUp(k.Check)
+		if e.fixed(k) || foundByJudge(k.Check) && allPlayed && s.Verdict == Pass && s.Blocked == 0 && !mayHaveMoved {
+			r.Baseline.Fixed = append(r.Baseline.Fixed, k.String())
+		}
+	}
+}
+
+// acceptReattributed accepts a scenario that fails with the cause of its exact entry under another
+// statement. Which statement a lost message violates depends on the other failures of the run.
+func (r *Result) acceptReattributed(list []Known) {
+	type violation struct{ scenario, cause string }
+	entries := map[violation]Known{}
+	for _, k := range list {
+		if k.Verdict == Fail && k.Cause != "" && k.Cause != record.PacketFormat {
+			entries[violation{k.Check, k.Cause}] = k
+		}
+	}
+	for _, s := range r.Statements {
+		for i, c := range s.Checks {
+			if k, listed := entries[violation{c.ID, c.Cause}]; listed && c.generated() && c.Verdict == Fail && !c.Known {
+				s.Checks[i].acceptFor(k)
+			}
+		}
+	}
+}
+
+// acceptConsequences accepts each failure that follows from a statement whose own failures are all
+// known. The consequences of a fault come and go.
+func (r *Result) acceptConsequences() {
+	accepted, reasons := map[string]bool{}, map[string]string{}
+	for _, s := range r.Statements {
+		own := slices.DeleteFunc(slices.Clone(s.Checks), func(c Check) bool {
+			return c.Verdict != Fail || c.Elsewhere || c.FollowsFrom != ""
+		})
+		if len(own) > 0 && !slices.ContainsFunc(own, func(c Check) bool { return !c.Known }) {
+			accepted[s.ID], reasons[s.ID] = true, own[0].KnownReason
+		}
+	}
+	for _, s := range r.Statements {
+		for i, c := range s.Checks {
+			if c.Verdict == Fail && accepted[c.FollowsFrom] {
+				s.Checks[i].Known, s.Checks[i].KnownReason = true, cmp.Or(c.KnownReason, reasons[c.FollowsFrom])
+			}
+		}
+	}
+}
+
+// compareBreakdowns is compareWith for the breakdowns of a client. It runs after the checks have been compared.
+func (r *Result) compareBreakdowns(known []Known) {
+	for i, f := range r.Findings {
+		if isBreakdown(f.Kind) {
+			r.acceptBreakdown(&r.Findings[i], known)
+		}
+	}
+	tested := evidenceOf(*r)
+	for _, k := range known {
+		if isBreakdown(k.Statement) && tested.incidentFixed(k) {
+			r.Baseline.Fixed = append(r.Baseline.Fixed, k.String())
+		}
+	}
+}
+
+// acceptBreakdown marks a finding as known if the baseline accepts it in each of its checks. Baselines of release
+// 94d49c97 have no lines for breakdowns, and accept the check that a breakdown has made inconclusive.
+func (r *Result) acceptBreakdown(f *Finding, known []Known) {
+	released := !slices.ContainsFunc(known, func(k Known) bool { return isBreakdown(k.Statement) })
+	accepted := 0
+	reason := ""
+	for _, id := range f.Checks {
+		cutShort := r.cutShortByClient(id)
+		i := slices.IndexFunc(known, func(k Known) bool { return k.Statement == f.Kind && (k.Check == "" || k.Check == id) })
+		if i >= 0 {
+			accepted++
+			reason = cmp.Or(reason, known[i].Reason)
+			for _, c := range cutShort {
+				c.acceptFor(known[i])
+			}
+		} else if released && slices.ContainsFunc(cutShort, func(c *Check) bool { return c.Known }) {
+			accepted++
+		}
+	}
+	if accepted == len(f.Checks) && f.Severity == Failure {
+		f.Known = true
+		f.KnownReason = reason
+	}
+}
+
+// cutShortByClient returns the results of a check that are inconclusive because of a breakdown.
+func (r *Result) cutShortByClient(id string) (list []*Check) {
+	for _, s := range r.Statements {
+		for i, c := range s.Checks {
+			if c.ID == id && c.Cause == record.ClientGone {
+				list = append(list, &s.Checks[i])
+			}
+		}
+	}
+	return list
+}
+
+// evidence tells which entries a run may remove from a baseline. It demands more than
+// [Baseline.Fixed], which only advises: what has not been tested is never called fixed.
+type evidence struct {
+	Result
+	statements map[string]Statement
+	// clean has the id of each check and family that ran, and whether all of it conformed.
+	clean map[string]bool
+}
+
+func evidenceOf(r Result) evidence {
+	e := evidence{Result: r, statements: map[string]Statement{}, clean: map[string]bool{}}
+	for _, s := range r.Statements {
+		e.statements[s.ID] = s
+		for _, c := range s.Checks {
+			id := familyOrCheck(c.ID)
+			before, seen := e.clean[id]
+			e.clean[id] = c.conforms() && (before || !seen)
+		}
+	}
+	return e
+}
+
+// familyOrCheck returns the family of a scenario, and any other id as it is.
+func familyOrCheck(id string) string {
+	if family, ok := checkid.FamilySpec(id); ok {
+		return family
+	}
+	return id
+}
+
+// conforms tells whether the check reached a verdict and found nothing. A warning is a failure under --strict.
+func (c Check) conforms() bool {
+	return (c.Verdict == Pass || c.Verdict == Info || c.Verdict == Unsupported) && c.Confirmation != intermittent
+}
+
+// whole tells whether the run went through the whole suite of its versions.
+func (r Result) whole() bool { return !r.Run.Partial && !r.Run.Safe && len(r.Run.Selectors) == 0 }
+
+// fixed tells whether all that an entry could accept was tested, and conforms.
+func (e evidence) fixed(k Known) bool {
+	if e.Campaign != nil || k.ofCampaign() {
+		return false
+	}
+	id, s := k.id(), e.statements[k.Statement]
+	_, scenario := checkid.FamilySpec(id)
+	// An entry does not say at which depth its scenario failed. The checks of a client have no depths.
+	deepest := e.Run.Depth == "deep" || e.subject().IsClient()
+	playedAll := e.whole() && deepest && e.Run.Scenarios.Unplayed+e.Run.Scenarios.Skipped == 0
+	covered := k.covered(checksByKey(s))
+	conforms := len(covered) > 0 && !slices.ContainsFunc(covered, func(c *Check) bool { return !c.conforms() })
+	switch {
+	case isAcceptable(k.Statement):
+		return e.incidentFixed(k) && (!scenario || playedAll)
+	case scenario:
+		return playedAll && e.clean[familyOrCheck(id)]
+	case isTrial(id):
+		return slices.ContainsFunc(e.Broker.Features, func(f Feature) bool {
+			return id == checkid.Profile(f.Version, f.Name) && f.State == "works"
+		})
+	case checkid.SumsUp(id), id == anyScenario:
+		return playedAll && s.Verdict == Pass
+	case id == "":
+		return e.whole() && conforms
+	case len(covered) == 0: // the check does not cite the statement
+		return e.clean[id]
+	}
+	return conforms
+}
+
+// incidentFixed is fixed for an entry on a stall or another finding without a statement.
+func (e evidence) incidentFixed(k Known) bool {
+	recurred := slices.ContainsFunc(e.Findings, func(f Finding) bool { return f.Kind == k.Statement })
+	if recurred || !e.whole() || e.subject().IsClient() != isBreakdown(k.Statement) {
+		return false
+	}
+	if k.Check == "" {
+		return len(e.Run.Versions) == len(protocolVersions)
+	}
+	return e.clean[familyOrCheck(k.Check)]
+}
+
+// laterChecks has a line for each check that some release lacks: its id, and the last such release.
+//
+//go:embed later_checks.tsv
+var laterChecks string
+
+// isLater tells whether a check did not exist in the release that wrote an entry. Only 94d49c97 wrote exact entries.
+func (k Known) isLater(id string) bool {
+	lacking := func(release string) bool { return strings.Contains("\n"+laterChecks, "\n"+id+"\t"+release) }
+	return lacking("94d49c97") || !k.Exact && lacking("868fd5c5")
+}
+
+// acceptLaterChecks accepts a check that is newer than the baseline, if it shows a fault that the baseline lists.
+func (r *Result) acceptLaterChecks(list []Known) {
+	entries := map[string]Known{}
+	for _, k := range list {
+		if k.Verdict == Fail {
+			entries[k.Statement] = k
+		}
+	}
+	checks, violations := r.failedChecks()
+	for _, members := range findings.Related(violations) {
+		group := pick(checks, members)
+		i := slices.IndexFunc(group, func(m failedCheck) bool { return m.check.Known && entries[m.statement.ID].Verdict == Fail })
+		if i < 0 {
+			continue
+		}
+		k := entries[group[i].statement.ID]
+		for _, m := range group {
+			if m.check.Verdict == Fail && k.isLater(cmp.Or(m.check.SeenIn, m.check.ID)) {
+				m.check.acceptFor(k)
+			}
+		}
+	}
+}
