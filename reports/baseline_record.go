@@ -22,6 +22,9 @@ func (r Result) recordedBaseline(old []string) []string {
 	}
 	b := gate.Record(before, r.behaviour(), describeEntries(sources))
 	r.pruneReleased(b, rest)
+	if r.Broker.Name != "" || r.Target.Embedded { // an address may have another port each time
+		b.Subject = r.programName()
+	}
 	return b.Lines()
 }
 
@@ -72,6 +75,11 @@ func (r Result) entryTitle(index findingIndex, e gate.Entry) string {
 	}
 	if f, found := index.of(e.Case, e.Fault); found {
 		return f.title()
+	}
+	// A failed check may stand for the violations of its statement that the judge has found in other checks.
+	sameStatement := func(f Finding) bool { return f.Kind == Violation && slices.Contains(f.Statements, e.Fault.Statement) }
+	if i := slices.IndexFunc(r.Findings, sameStatement); i >= 0 && !slices.ContainsFunc(r.Findings[i+1:], sameStatement) {
+		return r.Findings[i].title()
 	}
 	if s, known := normative.Lookup(e.Fault.Statement); known {
 		return "Violations of " + s.Key + ": " + oneLine(s.Summary)

@@ -12,9 +12,9 @@ import (
 // Gate is how a run differs from a recorded baseline. It decides the exit code, and changes no verdict.
 type Gate struct {
 	Changes  []Change `json:"changes"`  // the gravest first
-	Guarded  int      `json:"guarded"`  // cases that the baseline has
-	Compared int      `json:"compared"` // checks and scenarios among those that this run played
-	Unknown  int      `json:"unknown"`  // cases that this run played and that the baseline does not have
+	Guarded  int      `json:"guarded"`  // checks and scenarios that the baseline has
+	Compared int      `json:"compared"` // how many of those this run played
+	Unknown  int      `json:"unknown"`  // checks and scenarios that this run played and that the baseline does not have
 	Flaky    int      `json:"flaky"`    // entries of the baseline that accept a fault which comes and goes
 	Accept   string   `json:"accept"`   // the command that updates the baseline
 }

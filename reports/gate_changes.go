@@ -12,7 +12,8 @@ import (
 // maxEvidence is how many changes get packets of their own.
 const maxEvidence = 10
 
-// describeChanges puts the changes of the gate into words. Cases with the same words become one change.
+// describeChanges puts the changes of the gate into words. Cases with the same words become one change, as do the
+// fixed cases of one finding.
 func (r Result) describeChanges(changes []gate.Change, replays []record.Run) (list []Change) {
 	changes = slices.Clone(changes)
 	slices.SortStableFunc(changes, func(a, b gate.Change) int {
@@ -24,6 +25,9 @@ func (r Result) describeChanges(changes []gate.Change, replays []record.Run) (li
 	for _, c := range changes {
 		was, now := r.wasAndNow(c)
 		key := [3]string{string(c.Kind), was, now}
+		if c.Kind == gate.Fixed && c.Known[0].Title != "" { // one fix ends several kinds of violations
+			key = [3]string{string(c.Kind), c.Known[0].Title}
+		}
 		if i, listed := index[key]; listed {
 			list[i].Cases = append(list[i].Cases, c.Case)
 			continue
@@ -91,7 +95,7 @@ func (r Result) wasAndNow(c gate.Change) (was, now string) {
 	case c.Passed:
 		was = "passing"
 	default:
-		was = "not in the baseline"
+		was = "not guarded"
 	}
 	switch {
 	case c.Kind == gate.Fixed && c.Now.Verdict == record.Pass:

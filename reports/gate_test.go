@@ -62,7 +62,7 @@ func TestEveryFormatGivesTheAnswerOfTheGate(t *testing.T) {
 		code  int
 		words []string
 	}{
-		{"unchanged", runOf(record.Fail, record.Pass), 0, []string{"gate passed", "no regression since known.txt", "guards 2 cases"}},
+		{"unchanged", runOf(record.Fail, record.Pass), 0, []string{"gate passed", "no regression since known.txt", "guards 2 checks and scenarios"}},
 		{"a warning", withReplays(runOf(record.Fail, record.Warn), sixTimes(record.Warn)...), 1,
 			[]string{"gate failed", "was passing, now warning of " + keyA, "the same in 6 replays", "the wrong thing", "--write-baseline known.txt"}},
 		{"a lost feature", withReplays(runOf(record.Fail, record.Unsupported), sixTimes(record.Unsupported)...), 1, []string{"now unsupported"}},

@@ -139,13 +139,13 @@ func (r Result) gateAnswer(file string) headline {
 // gateCoverage says how much the baseline guards, and what the decision lacks.
 func (r Result) gateCoverage() string {
 	g := r.gate()
-	sentences := []string{fmt.Sprintf("The baseline guards %s, and this run compared %s with it.",
-		plural(g.Guarded, "case", "cases"), plural(g.Compared, "check or scenario", "checks and scenarios"))}
+	guarded := plural(g.Guarded, "check or scenario", "checks and scenarios")
+	sentences := []string{fmt.Sprintf("The baseline guards %s, and this run played %d of them.", guarded, g.Compared)}
 	if g.Unknown > 0 {
 		sentences = append(sentences, plural(g.Unknown, "further case is", "further cases are")+" not guarded.")
 	}
 	if g.Flaky > 0 {
-		sentences = append(sentences, "It accepts "+plural(g.Flaky, "flaky entry", "flaky entries")+", and cannot see a regression with the same fault there.")
+		sentences = append(sentences, plural(g.Flaky, "entry accepts", "entries accept")+" a flaky fault, and could hide a regression.")
 	}
 	has := func(is func(Change) bool) bool { return slices.ContainsFunc(g.Changes, is) }
 	if has(func(c Change) bool { return c.is(gate.Regression) }) && !has(func(c Change) bool { return c.Confirmed }) {

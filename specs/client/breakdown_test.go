@@ -2,6 +2,7 @@ package client_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"slices"
@@ -189,8 +190,10 @@ func TestADroppedExitIsNoticed(t *testing.T) {
 
 func TestABaselineAcceptsACrash(t *testing.T) {
 	r, _ := runLaunches(t, "v5/3.1/first-connection "+receiveQoS1, false, healthy, crashes)
-	var written strings.Builder
-	if err := reports.WriteBaseline(&written, r); err != nil {
+	var recorded, written strings.Builder
+	earlier := r
+	earlier.Recording = nil // as in the result of an earlier release
+	if err := errors.Join(reports.WriteBaseline(&recorded, r), reports.WriteBaseline(&written, earlier)); err != nil {
 		t.Fatal(err)
 	}
 	line := "fail client-crashed " + receiveQoS1
@@ -201,6 +204,7 @@ func TestABaselineAcceptsACrash(t *testing.T) {
 	for baseline, want := range map[string]int{
 		written.String(): 0, released: 0, line: 0, "fail client-crashed": 0,
 		"fail client-crashed v5/1.5/bom": 1, released + "fail client-exited": 1,
+		recorded.String(): 0, strings.Replace(recorded.String(), "crashed exit 139", "crashed exit 134", 1): 1,
 	} {
 		known, err := reports.ReadBaseline(strings.NewReader(baseline))
 		if got := r.WithBaseline("known.txt", known).ExitCode(); err != nil || got != want {

@@ -142,7 +142,7 @@ func TestABrokerThatDiesEndsTheRun(t *testing.T) {
 
 		result, talk := judge(t, runner.Config{URL: url, Select: []string{deepest, harmless}, Reports: runner.Reports{Baseline: baseline, JUnit: junit}})
 
-		if got := read(t, baseline); got != "# as it was\n" || !strings.Contains(talk, "is not written") {
+		if got := read(t, baseline); !strings.Contains(got, "\n# as it was\n") || !strings.Contains(got, "\nknown crash died ") {
 			t.Errorf("the baseline is now %q, and the run says %q", got, talk)
 		}
 		if !strings.Contains(read(t, junit), "<error") {

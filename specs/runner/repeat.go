@@ -44,12 +44,12 @@ func (p plan) repeatForBaselines(ctx context.Context, run *record.Run, took time
 		add(run.Planned, true)
 		steady = behaviour.Races() == races
 	}
-	for baseline != nil && more {
+	for round := 1; baseline != nil && more; round++ {
 		ids := gate.Pending(baseline, behaviour)
 		if len(ids) == 0 {
 			break
 		}
-		show.Tell("replaying the cases that differ from the baseline (%d)", len(ids))
+		show.Tell("replaying the cases that differ from the baseline: %d in round %d", len(ids), round)
 		add(ids, false)
 	}
 }

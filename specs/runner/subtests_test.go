@@ -55,6 +55,7 @@ func TestGoTestHasTheVerdictsOfTheCommand_Integration(t *testing.T) {
 		{"format", "Runner", "pingresp-flags", ping, "", true, "--- FAIL: TestSubjectRunner/" + flags},
 		{"with its packets", "Runner", "dup-forwarded", "v5/MQTT-3.3.1-3", "", true, "> violation   sub ← broker  PUBLISH"},
 		{"known", "Runner", "pingresp-flags", ping, "fail " + flags, false, "--- SKIP: TestSubjectRunner/" + flags},
+		{"regression", "Runner", "shared-no-local-accepted", "v5/MQTT-3.8.3-4", "mqttcheck-baseline 2\npass v5/3.8.3 no-local-on-shared", true, "was passing, now warning"},
 		{"nothing tested", "Runner", "", "v5/MQTT-4.12.0-2", "", true, "nothing was tested"},
 		{"wrong selector", "Runner", "", "v5/9.9", "", true, "no statement is in section 9.9"},
 		{"Ginkgo, healthy", "Register", "", "", "", false, "SUCCESS"},

@@ -9,6 +9,8 @@ import (
 
 // Baseline is the recorded behaviour of a broker or a client.
 type Baseline struct {
+	// Subject names the program for the reader of the file, if it has a name.
+	Subject string
 	// Entries are in the order of the file.
 	Entries []Entry
 	// passes has the cases that passed: the name of each case, by the beginning of its id. See passKey.
@@ -82,14 +84,16 @@ func (b *Baseline) addPass(prefix, name string) {
 	b.passes[prefix][name] = true
 }
 
-// Guarded is the number of cases that the baseline has.
+// Guarded is the number of checks and scenarios that the baseline has.
 func (b *Baseline) Guarded() (n int) {
-	for _, names := range b.passes {
-		n += len(names)
+	for prefix, names := range b.passes {
+		if !InProfile(prefix + "/") {
+			n += len(names)
+		}
 	}
 	failing := map[string]bool{}
 	for _, e := range b.Entries {
-		if e.Kind == KnownFault && !b.passed(e.Case) {
+		if e.Kind == KnownFault && !b.passed(e.Case) && !InProfile(e.Case) {
 			failing[e.Case] = true
 		}
 	}

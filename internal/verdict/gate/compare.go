@@ -13,10 +13,8 @@ type Decision struct {
 	// NewCrashes count at once. FixedCrashes are the entries of crashes that a whole run did not have.
 	NewCrashes   []Crash
 	FixedCrashes []Entry
-	// Compared counts the guarded cases that were played, apart from those of the profile.
-	Compared int
-	// Unknown counts the cases that were played and that the baseline does not guard.
-	Unknown int
+	// Compared and Unknown count the checks and scenarios that were played: those that the baseline guards, and the others.
+	Compared, Unknown int
 }
 
 // Change is how one case differs from the baseline.
@@ -59,20 +57,20 @@ func Compare(b *Baseline, now Behaviour) Decision {
 	for _, id := range simplestFirst(now.Plays) {
 		x := expect(id)
 		plays := filter(now.Plays[id], Play.played)
-		switch {
-		case len(plays) == 0:
-			if !x.exempt && (x.passed || len(b.passes[id]) > 0) {
+		if len(plays) == 0 {
+			if hasScenarios := len(b.passes[id]) > 0; !x.exempt && (x.passed || hasScenarios) {
 				d.Changes = append(d.Changes, Change{Kind: Unplayed, Case: id, Passed: true})
 			}
 			continue
+		}
+		switch {
+		case InProfile(id):
 		case x.guarded():
-			if !InProfile(id) {
-				d.Compared++
-			}
-		default:
-			if slices.ContainsFunc(plays, Play.conclusive) {
-				d.Unknown++
-			}
+			d.Compared++
+		case slices.ContainsFunc(plays, Play.conclusive):
+			d.Unknown++
+		}
+		if !x.guarded() {
 			x.flaky = slices.Concat(x.flaky, knownInFamily[groupOf(id)]) // a known fault may show in further scenarios
 		}
 		if change, changed := x.compare(plays); changed {

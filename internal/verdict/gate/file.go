@@ -190,7 +190,11 @@ const (
 
 // Lines returns the text of the baseline: the findings, the choices, and then all that passes.
 func (b *Baseline) Lines() []string {
-	lines := []string{Header, generated + " " + introduction, generated + " " + introductionEnd}
+	lines := []string{Header}
+	if b.Subject != "" {
+		lines = append(lines, generated+" The behaviour of "+b.Subject+".")
+	}
+	lines = append(lines, generated+" "+introduction, generated+" "+introductionEnd)
 	if len(b.Comments) > 0 {
 		lines = slices.Concat(lines, []string{""}, b.Comments)
 	}
