@@ -2,6 +2,8 @@ package reports
 
 import (
 	"cmp"
+	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -10,11 +12,16 @@ import (
 )
 
 // recordedBaseline returns the lines of a baseline that has the behaviour of the run, given those of the old file.
-func (r Result) recordedBaseline(old []string) []string {
+func (r Result) recordedBaseline(old []string) ([]string, error) {
 	if !gate.IsRecorded(old) {
-		old = r.withoutReleasedComments(old)
+		old = withoutReleasedComments(old)
 	}
-	before, _ := gate.Parse(old) // it keeps an invalid line as a comment
+	before, invalid := gate.Parse(old)
+	for _, line := range invalid { // any other becomes a comment
+		if errors.Is(line.Err, gate.ErrLaterRelease) {
+			return nil, fmt.Errorf("reports: %w", line.Err)
+		}
+	}
 	rest := parseBaselineText(before.Rest)
 	sources := []Result{r}
 	if len(rest) > 0 {
@@ -25,7 +32,17 @@ func (r Result) recordedBaseline(old []string) []string {
 	if r.Broker.Name != "" || r.Target.Embedded { // an address may have another port each time
 		b.Subject = r.programName()
 	}
-	return b.Lines()
+	return b.Lines(), nil
+}
+
+// coversOnlyPartOf tells whether a file is a list of failures from an earlier release, of which the run has tested
+// only a part. Such a list fails every new failure, so converting it would stop guarding the rest.
+func (r Result) coversOnlyPartOf(lines []string) bool {
+	selective := r.Run.Safe || len(r.Run.Selectors) > 0
+	return !gate.IsRecorded(lines) && slices.ContainsFunc(parseBaselineText(lines).entries(), func(k Known) bool {
+		otherVersion := strings.Contains(k.Statement, "/") && !slices.Contains(r.Run.Versions, versionOf(k.Statement))
+		return !k.ofCampaign() && (selective || otherVersion)
+	})
 }
 
 // describeEntries takes the title of an entry from the first result, and the reason from any. Each reason is
@@ -36,7 +53,8 @@ func describeEntries(results []Result) gate.Describe {
 	for _, r := range results {
 		for _, s := range r.Statements {
 			for _, c := range s.Checks {
-				if id := cmp.Or(c.SeenIn, c.ID); c.KnownReason != "" && c.Verdict == Fail {
+				ofUser := c.KnownReason != "" && c.KnownReason != gateReasons[gate.Flaky] && c.KnownReason != gateReasons[gate.Unknown]
+				if id := cmp.Or(c.SeenIn, c.ID); ofUser && c.Verdict == Fail {
 					reasons[id] = append(reasons[id], c.KnownReason)
 				}
 			}
@@ -84,20 +102,18 @@ func (r Result) entryTitle(index findingIndex, e gate.Entry) string {
 	if s, known := normative.Lookup(e.Fault.Statement); known {
 		return "Violations of " + s.Key + ": " + oneLine(s.Summary)
 	}
-	return ""
+	return "Violations of the rule " + e.Fault.Rule
 }
 
 // pruneReleased removes the entries of earlier releases that the recorded behaviour replaces. An entry stays if
-// the run did not test it, if its reason would be lost, or if it accepts a whole statement.
+// its reason would be lost, or if it accepts a whole statement.
 func (r Result) pruneReleased(b *gate.Baseline, rest baselineText) {
-	tested, plays := evidenceOf(r), r.behaviour().Plays
+	tested := evidenceOf(r)
 	replaced := func(k Known) bool {
 		reasonKept := k.Reason == "" || slices.ContainsFunc(b.Entries, func(e gate.Entry) bool {
 			return strings.Contains(e.Reason, oneLine(k.Reason))
 		})
-		sameVersion := isAcceptable(k.Statement) || slices.Contains(r.Run.Versions, versionOf(k.Statement))
-		inRun := plays[familyOrCheck(k.id())] != nil || r.whole() && sameVersion
-		return !k.ofCampaign() && !k.acceptsStatement() && inRun && reasonKept
+		return !k.ofCampaign() && !k.acceptsStatement() && reasonKept
 	}
 	b.Rest = nil
 	var comments []string
@@ -118,7 +134,7 @@ func (r Result) pruneReleased(b *gate.Baseline, rest baselineText) {
 
 // withoutReleasedComments returns the lines of an earlier release's baseline without the comments that
 // mqttcheck has written there.
-func (r Result) withoutReleasedComments(lines []string) (kept []string) {
+func withoutReleasedComments(lines []string) (kept []string) {
 	ours := map[string]bool{}
 	for _, s := range normative.All() {
 		ours["# "+oneLine(s.Summary)] = true

@@ -28,7 +28,8 @@ func WriteBaseline(w io.Writer, r Result) error { return RewriteBaseline(w, r, s
 
 // RewriteBaseline is [WriteBaseline] for a file that exists. It keeps the reasons, the comments, and what the
 // file says of cases that the run did not have, so run, fuzz and soak can share a file. A line that is
-// not a valid entry becomes a comment.
+// not a valid entry becomes a comment. A list of failures from an earlier release stays such a list
+// if the run has selectors.
 //
 // A campaign is a sample: it removes nothing, and adds the entries that its own baseline had for it.
 func RewriteBaseline(w io.Writer, r Result, old io.Reader) error {
@@ -43,10 +44,10 @@ func RewriteBaseline(w io.Writer, r Result, old io.Reader) error {
 		return fmt.Errorf("reports: the baseline has more than %d lines: remove it, or name another file", maxBaselineLines)
 	}
 	lines := splitLines(data)
-	if r.Recording != nil {
-		lines = r.recordedBaseline(lines)
-	} else {
+	if r.Recording == nil || r.coversOnlyPartOf(lines) {
 		lines = r.listedFailures(lines)
+	} else if lines, err = r.recordedBaseline(lines); err != nil {
+		return err
 	}
 	lineEnd := "\n"
 	if bytes.Contains(data, []byte("\r\n")) {
@@ -59,7 +60,7 @@ func RewriteBaseline(w io.Writer, r Result, old io.Reader) error {
 // checkComplete returns an error if the result is too incomplete for a baseline.
 func (r Result) checkComplete() error {
 	_, endRecurs := r.ending()
-	stopped := r.Run.Interrupted || strings.HasPrefix(r.Run.PartialReason, failedFast)
+	stopped := r.Run.Interrupted || strings.HasPrefix(r.Run.PartialReason, failFastFlag)
 	switch {
 	case r.Campaign != nil && !r.Run.Interrupted && (!r.Run.Partial || r.has(Failure)):
 	case stopped, r.Recording == nil && !endRecurs && (r.Run.Partial || r.Run.BrokerGone):

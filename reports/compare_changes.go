@@ -12,6 +12,7 @@ type changes struct {
 	New, Fixed []change
 	Unverified []change // violated before, and not decided by the later run
 	Unknown    []change // violated in cases that the earlier run did not decide
+	Unplayed   []change // cases that passed before
 	Unreplayed bool     // the gate has decided what is new, without the replays of a run
 }
 
@@ -47,6 +48,8 @@ func changesBetween(before, after Result) changes {
 			c.New = append(c.New, line)
 		} else if found.is(gate.Unknown) {
 			c.Unknown = append(c.Unknown, line)
+		} else if found.is(gate.Unplayed) {
+			c.Unplayed = append(c.Unplayed, line)
 		}
 	}
 	return c
@@ -172,7 +175,7 @@ func (c changes) Lists() []changeList {
 	var lists []changeList
 	for _, l := range []changeList{
 		{"New", Fail, c.New}, {"Not tested before", Info, c.Unknown}, {"Fixed", Pass, c.Fixed},
-		{"Violated before, not verified now", Inconclusive, c.Unverified},
+		{"Violated before, not verified now", Inconclusive, c.Unverified}, {"Passed before, not played now", Inconclusive, c.Unplayed},
 	} {
 		if len(l.Changes) > 0 {
 			lists = append(lists, l)

@@ -107,10 +107,14 @@ func (r *Result) applyGate(file string, b *gate.Baseline, replays []record.Run) 
 	}
 }
 
+// gateReasons stand in place of the user's reason for a failure that the baseline neither has nor fails.
+var gateReasons = map[gate.ChangeKind]string{gate.Flaky: "new and flaky", gate.Unknown: "not in the baseline"}
+
 // markKnown marks all checks and incidents that do not fail the run.
 func (r *Result) markKnown(b *gate.Baseline, d gate.Decision) {
-	against := map[string]gate.Change{}
+	against, tolerated := map[string]gate.Change{}, map[string]string{}
 	for _, c := range d.Changes {
+		tolerated[c.Case] = gateReasons[c.Kind]
 		if c.Kind.Fails(r.Run.Strict) || c.Kind == gate.Unplayed {
 			against[c.Case] = c
 		}
@@ -128,7 +132,7 @@ func (r *Result) markKnown(b *gate.Baseline, d gate.Decision) {
 				c.Known = !changed || change.Now.Verdict == record.Pass
 			}
 			if c.Known {
-				c.KnownReason = b.Reason(id)
+				c.KnownReason = cmp.Or(b.Reason(id), tolerated[id])
 			}
 		}
 	}
@@ -137,10 +141,11 @@ func (r *Result) markKnown(b *gate.Baseline, d gate.Decision) {
 		isNewIn := func(id string) bool {
 			return hasNewFault(id, func(fault gate.Fault) bool { return fault.Rule == f.Kind })
 		}
-		f.Known = f.verdict() == Fail && !slices.ContainsFunc(f.Checks, isNewIn)
+		isNew := slices.ContainsFunc(f.Checks, isNewIn) || isNewIn(gate.Delay(f.Kind))
+		f.Known = f.verdict() == Fail && !isNew
 		if c, crashed := f.crash(); crashed {
 			entry, known := b.KnownCrash(c)
-			f.Known = f.Known && known
+			f.Known = known && !isNew
 			f.KnownReason = entry.Reason
 		}
 	}

@@ -12,44 +12,58 @@ import (
 // maxEvidence is how many changes get packets of their own.
 const maxEvidence = 10
 
-// describeChanges puts the changes of the gate into words. Cases with the same words become one change, as do the
-// fixed cases of one finding.
+// describeChanges puts the changes of the gate into words. The cases of one finding become one change, as do
+// cases without a finding that have the same words.
 func (r Result) describeChanges(changes []gate.Change, replays []record.Run) (list []Change) {
 	changes = slices.Clone(changes)
 	slices.SortStableFunc(changes, func(a, b gate.Change) int {
 		byKind := slices.Index(gate.ChangeKinds, a.Kind) - slices.Index(gate.ChangeKinds, b.Kind)
 		return cmp.Or(byKind, min(b.Plays, gate.ConfirmingPlays)-min(a.Plays, gate.ConfirmingPlays))
 	})
-	again, titles := r.rerun(), r.findingIndex()
-	index := map[[3]string]int{}
+	again, findings := r.rerun(), r.findingIndex()
+	listed := map[[2]string]int{}
 	for _, c := range changes {
-		was, now := r.wasAndNow(c)
-		key := [3]string{string(c.Kind), was, now}
-		if c.Kind == gate.Fixed && c.Known[0].Title != "" { // one fix ends several kinds of violations
-			key = [3]string{string(c.Kind), c.Known[0].Title}
+		change := Change{Kind: string(c.Kind), Cases: []string{c.Case}, Replays: max(0, c.Plays-1)}
+		change.Was, change.Now = r.wasAndNow(c)
+		var f Finding
+		switch {
+		case c.Kind == gate.Fixed:
+			change.Title = c.Known[0].Title
+		case len(c.Lost) > 0:
+			change.Title = r.observed(c.Case, c.Lost[0].Key)
+		case len(c.Now.Faults) > 0:
+			f, _ = findings.of(c.Case, c.Now.Faults[0])
+			change.Title = f.Title
 		}
-		if i, listed := index[key]; listed {
+		key := [2]string{change.Kind, cmp.Or(change.Title, change.Was+" "+change.Now)}
+		if i, isListed := listed[key]; isListed {
 			list[i].Cases = append(list[i].Cases, c.Case)
 			continue
 		}
-		change := Change{Kind: string(c.Kind), Cases: []string{c.Case}, Was: was, Now: now, Replays: max(0, c.Plays-1)}
 		change.Confirmed = c.Kind == gate.Regression && c.Plays >= gate.ConfirmingPlays
 		if !gate.InProfile(c.Case) {
 			change.Command = again.Of(c.Case)
 		}
-		if c.Kind == gate.Fixed {
-			change.Title = c.Known[0].Title
-		} else if len(c.Now.Faults) > 0 {
-			f, shown := titles.of(c.Case, c.Now.Faults[0])
-			if shownAsNew := shown && !f.Known && f.verdict() == Fail; !shownAsNew && len(list) < maxEvidence && c.Kind == gate.Regression {
-				change.Evidence = r.evidenceIn(replays, c)
-			}
+		shownAsNew := f.verdict() == Fail && !f.Known
+		if c.Kind == gate.Regression && len(c.Now.Faults) > 0 && !shownAsNew && len(list) < maxEvidence {
+			change.Evidence = r.evidenceIn(replays, c)
 			change.Title = cmp.Or(change.Evidence, &f).Title
 		}
-		index[key] = len(list)
+		listed[key] = len(list)
 		list = append(list, change)
 	}
 	return list
+}
+
+// observed returns what a check has observed under a key, as a title.
+func (r Result) observed(check, key string) string {
+	var values []string
+	for _, o := range r.Observations {
+		if o.CheckID == check && o.Key == key {
+			values = append(values, o.Value)
+		}
+	}
+	return strings.Join(values, "; ")
 }
 
 func crashChange(f Finding) Change {
@@ -114,12 +128,12 @@ func choicesInWords(c gate.Change) (was, now string) {
 		var list []string
 		for _, choice := range choices {
 			if choice.Key == key {
-				list = append(list, choice.Value)
+				list = append(list, `"`+choice.Value+`"`)
 			}
 		}
 		return cmp.Or(strings.Join(list, ", "), "not observed")
 	}
-	return values(c.Lost) + " for " + key, values(c.Now.Choices)
+	return values(c.Lost), values(c.Now.Choices) + " (" + key + ")"
 }
 
 // actWords has what a program does in each act. The type of a packet follows.
@@ -159,7 +173,7 @@ type findingIndex struct {
 	byPlace  map[faultPlace]int
 }
 
-// faultPlace is a fault in a case, in a family, or anywhere under a statement.
+// faultPlace is a fault in a case, in a family, or anywhere. A statement follows, if the fault has one.
 type faultPlace struct {
 	place    string
 	identity record.Identity
@@ -187,7 +201,8 @@ func (r Result) findingIndex() findingIndex {
 			}
 			for _, m := range byCase[id] {
 				if f.Kind == Violation && slices.Contains(f.Statements, m.statement.ID) {
-					add(i, m.check.identity(), id+" "+m.statement.ID, id, familyOrCheck(id)+" "+m.statement.ID, m.statement.ID)
+					family := familyOrCheck(id)
+					add(i, m.check.identity(), id+" "+m.statement.ID, id, family+" "+m.statement.ID, family+" ", m.statement.ID, "")
 				}
 			}
 		}

@@ -101,17 +101,16 @@ func TestEveryFormatGivesTheAnswerOfTheGate(t *testing.T) {
 func TestAnUpdateConvertsAReleasedBaselineAndLosesNothing(t *testing.T) {
 	run := runOf(record.Fail, record.Pass)
 	r := gated(t, "", run)
-	r.Run.Selectors = []string{"v5/3.3"}
 	const old = "# Known failures of it: with --baseline, mqttcheck fails only for others.\n\n## Ask Zoë.\n" +
 		"fail " + keyA + " only " + checkOne + " # by design\n" +
 		"fail " + keyA + " " + checkTwo + " # it is fixed\n" +
-		"fail " + keyB + " only v5/4.4/not-selected # later\n" +
+		"fail " + keyB + " only v5/4.4/not-reached # later\n" +
 		"fail v5/MQTT-3.12.4-1\nfail fuzz crash-a # ticket 1\n"
 	for name, saved := range savedForms(old) {
 		got := strings.ReplaceAll(rewritten(t, r, string(saved)), "\r\n", "\n")
 		for _, want := range []string{
 			"# ## Ask Zoë.\n", knownOne + "  # by design\n", "\npass v5/3.3 two\n",
-			"\nfail " + keyB + " only v5/4.4/not-selected # later\nfail v5/MQTT-3.12.4-1\nfail fuzz crash-a # ticket 1\n",
+			"\nfail " + keyB + " only v5/4.4/not-reached # later\nfail v5/MQTT-3.12.4-1\nfail fuzz crash-a # ticket 1\n",
 		} {
 			if !strings.Contains(got, want) {
 				t.Errorf("%s: %q is missing from\n%s", name, want, got)
@@ -119,6 +118,11 @@ func TestAnUpdateConvertsAReleasedBaselineAndLosesNothing(t *testing.T) {
 		}
 		if strings.Contains(got, "it is fixed") || strings.Contains(got, "Known failures of") || rewritten(t, r, got) != got {
 			t.Errorf("%s: the file has leftovers, or changes again:\n%s", name, got)
+		}
+		selective := r
+		selective.Run.Selectors = []string{"v5/3.3"}
+		if list := rewritten(t, selective, string(saved)); strings.Contains(list, "mqttcheck-baseline") {
+			t.Errorf("%s: a run with selectors converts the list:\n%s", name, list)
 		}
 		if held := gated(t, got, run); held.ExitCode() != 0 || held.Findings[0].KnownReason != "by design" {
 			t.Errorf("%s: exit code %d with %+v", name, held.ExitCode(), held.Findings)
@@ -139,6 +143,13 @@ func TestARecordedBaselineIsSharedWithOtherEntries(t *testing.T) {
 		if r := gated(t, string(saved), runOf(record.Fail, record.Warn)); r.ExitCode() != exitFail || r.gate().Guarded != 2 {
 			t.Errorf("%s: exit code %d with %+v", name, r.ExitCode(), r.gate())
 		}
+	}
+}
+
+func TestTheBaselineOfALaterReleaseIsNotOverwritten(t *testing.T) {
+	err := RewriteBaseline(io.Discard, gated(t, "", runOf(record.Fail, record.Pass)), strings.NewReader("mqttcheck-baseline 3\n"))
+	if err == nil || !strings.Contains(err.Error(), "upgrade mqttcheck") {
+		t.Errorf("got %v", err)
 	}
 }
 

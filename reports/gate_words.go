@@ -55,7 +55,11 @@ func (r Result) gateView(o TextOptions) *gateView {
 	for _, c := range g.Changes {
 		v.Changes = append(v.Changes, r.changeView(c, o))
 	}
-	if slices.ContainsFunc(g.Changes, func(c Change) bool { return !c.is(gate.Flaky) || r.Run.Strict }) {
+	acceptable := func(c Change) bool {
+		lackOfTime := c.is(gate.Unplayed) && strings.Contains(r.Run.PartialReason, maxTimeFlag)
+		return !lackOfTime && (!c.is(gate.Flaky) || r.Run.Strict)
+	}
+	if slices.ContainsFunc(g.Changes, acceptable) {
 		v.Accept = oneLine(clip(g.Accept, maxSentence))
 	}
 	return v
@@ -141,6 +145,9 @@ func (r Result) gateCoverage() string {
 	g := r.gate()
 	guarded := plural(g.Guarded, "check or scenario", "checks and scenarios")
 	sentences := []string{fmt.Sprintf("The baseline guards %s, and this run played %d of them.", guarded, g.Compared)}
+	if strings.Contains(r.Run.PartialReason, maxTimeFlag) {
+		sentences = append(sentences, "Raise "+maxTimeFlag+" to play the others.")
+	}
 	if g.Unknown > 0 {
 		sentences = append(sentences, plural(g.Unknown, "further case is", "further cases are")+" not guarded.")
 	}

@@ -76,7 +76,8 @@ func TestFindingsWithOneSignatureAreOne(t *testing.T) {
 		if len(r.Findings) != want || len(r.Findings[0].Checks) != 4-want {
 			t.Errorf("signatures a and %s: %+v", signature, r.Findings)
 		}
-		sameBaseline := bytes.Equal(render(t, r, WriteBaseline), render(t, plain, WriteBaseline))
+		sameBaseline := reflect.DeepEqual(r.Recording, plain.Recording) &&
+			bytes.Equal(render(t, released(r), WriteBaseline), render(t, released(plain), WriteBaseline))
 		if !sameBaseline || r.Summary.ByVerdict != plain.Summary.ByVerdict || r.Run.ExitCode != plain.Run.ExitCode {
 			t.Errorf("signatures a and %s: the baseline, a verdict or the exit code has changed", signature)
 		}

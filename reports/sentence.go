@@ -253,5 +253,8 @@ func duration(ms float64) string {
 // notRestarted is the reason for a run whose broker did not come back from a planned restart.
 const notRestarted = "the broker could not be restarted"
 
-// failedFast begins the reason for a run that --fail-fast has ended.
-const failedFast = "--fail-fast"
+// The reason for an early end names the flag that has caused it.
+const (
+	failFastFlag = "--fail-fast"
+	maxTimeFlag  = "--max-time"
+)

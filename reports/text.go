@@ -55,7 +55,7 @@ func (t *textReport) brief() {
 	t.changes(maxItems)
 	failures, known, warnings := t.r.triage()
 	inFull := failures[:min(len(failures), maxWholeFindings)]
-	if len(failures)+len(warnings) <= maxFewFindings {
+	if len(failures)+len(warnings) <= maxFewFindings && t.r.gate() == nil { // a new warning is among the changes
 		inFull, warnings = slices.Concat(failures, warnings), nil
 	}
 	for i, f := range inFull {

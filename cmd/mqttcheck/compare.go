@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"io"
 	"path/filepath"
 	"slices"
@@ -102,10 +103,23 @@ func regression(before, after reports.Named) error {
 			"give the result of run --json as the second file", is)
 	case after.Run.Partial:
 		return exitf(exitUnsure, "the run of %s ended early, so a regression cannot be ruled out; run it again", is)
+	case leavesCasesUnplayed(before.Result, after.Result):
+		return exitf(exitUnsure, "%s has not played all that passed in %s, so a regression cannot be ruled out; "+
+			"run it with the same settings", is, was)
 	case after.ExitCode() == exitNothing:
 		return exitf(exitNothing, "the run of %s tested nothing, so a regression cannot be ruled out; its report says what the checks need", is)
 	}
 	return nil
+}
+
+// leavesCasesUnplayed tells whether the later result is undecided under the baseline of the earlier.
+func leavesCasesUnplayed(before, after reports.Result) bool {
+	var baseline bytes.Buffer
+	if before.Recording == nil || after.Recording == nil || reports.WriteBaseline(&baseline, before) != nil {
+		return false
+	}
+	known, err := reports.ReadBaseline(&baseline)
+	return err == nil && after.WithBaseline("before", known).ExitCode() == exitUnsure
 }
 
 // columnNames returns the names of the files without folder and ending, or where two

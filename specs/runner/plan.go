@@ -20,6 +20,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/protocol"
 	"github.com/mqttcheck/mqttcheck/internal/proc"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/evidence"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/gate"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -33,6 +34,7 @@ type plan struct {
 	selection catalog.Selection
 	all       []scheduler.Check // of the suite
 	known     []reports.Known   // of the baseline
+	updated   *gate.Baseline    // that Reports.Baseline has before the run, or nil
 }
 
 // newPlan reads a configuration. It touches no broker and writes no file.
@@ -158,8 +160,8 @@ func (p *plan) checkOutputs() error {
 
 // readBaseline reads the known failures, and warns of lines that can match no check.
 func (p *plan) readBaseline(show *progress) (err error) {
-	if p.Baseline == "" {
-		return nil
+	if p.updated, err = files.RecordedIn(p.Reports.Baseline); err != nil || p.Baseline == "" {
+		return err
 	}
 	cites := make(map[string][]string, len(p.all))
 	for _, c := range p.all {

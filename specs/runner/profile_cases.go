@@ -2,6 +2,7 @@ package runner
 
 import (
 	"strconv"
+	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/engine/preflight"
 	"github.com/mqttcheck/mqttcheck/internal/engine/scheduler"
@@ -41,7 +42,7 @@ func featureCases(b reports.Broker, versions []string) (cases []record.Attempt) 
 	return cases
 }
 
-// profileCases returns the features and the measured limits of a broker. Its delays vary, and are left out.
+// profileCases returns the features and the measured limits of a broker. Of a delay only its warning counts.
 func (p plan) profileCases(profile preflight.Profile) []record.Attempt {
 	limit := func(key string, n int) record.Observation {
 		if n == 0 {
@@ -54,7 +55,15 @@ func (p plan) profileCases(profile preflight.Profile) []record.Attempt {
 		limit("keep-alive", int(profile.LongestKeepAlive)),
 		limit("client-identifier-length", profile.LongestID),
 	}}
-	return append(featureCases(p.describe(profile), p.selection.Versions), limits)
+	delay := func(kind string, measured time.Duration) record.Attempt {
+		a := record.Attempt{Check: record.Check{ID: gate.Delay(kind)}}
+		if measured > 0 {
+			a.Outcomes = []record.Outcome{{Verdict: record.Warn, Identity: record.Identity{Rule: kind}}}
+		}
+		return a
+	}
+	features := featureCases(p.describe(profile), p.selection.Versions)
+	return append(features, limits, delay("late-qos0", profile.QoS0Delay), delay("late-resume", profile.ResumeDelay))
 }
 
 // planCases notes in the record of a run which cases it was to play.

@@ -44,6 +44,12 @@ func (p plan) repeatForBaselines(ctx context.Context, run *record.Run, took time
 		add(run.Planned, true)
 		steady = behaviour.Races() == races
 	}
+	if p.updated != nil {
+		ids := gate.LeftOut(p.updated, behaviour)
+		for n := 0; n < 2 && more && len(ids) > 0; n++ { // as often as any other case
+			add(ids, false)
+		}
+	}
 	for round := 1; baseline != nil && more; round++ {
 		ids := gate.Pending(baseline, behaviour)
 		if len(ids) == 0 {

@@ -58,8 +58,8 @@ func TestARegressionFailsTheGate_Integration(t *testing.T) {
 		{"a wildcard in a Response Topic", "", "response-topic-wildcard-accepted", "v5/MQTT-3.3.2-14", "now warning"},
 		{"no DISCONNECT on a take-over", "", "takeover-without-disconnect", "v5/MQTT-3.1.4-3", "now warning"},
 		{"a restart loses Sessions", "", "restart-ends-lasting-sessions", "v311/journey/restart", "now unsupported"},
-		{"a transient Session survives a kill", "", "restart-keeps-transient-sessions", "v5/journey/kill", "now damaged"},
-		{"a loss that looks like a limit", "", "offline-queue-of-16", "v311/3.12", "for queued-messages, now 16"},
+		{"a transient Session survives a kill", "", "restart-keeps-transient-sessions", "v5/journey/kill", `now "damaged"`},
+		{"a loss that looks like a limit", "", "offline-queue-of-16", "v311/3.12", `now "16" (queued-messages)`},
 		{"a worse fault in one check", "auth-refusal-stays-open", "-auth-failure-accepted", "v5/4.12", "now failing v5/MQTT-4.12.0-4"},
 		{"another fault in one check", "denied-publish-unanswered", "-denied-publish-delivered", "v311/MQTT-3.3.5-2", "now failing"},
 		{"a second fault of a window", "quota-by-pubrec", "receive-maximum-carried-over", "v5/journey/in-flight", "v5/MQTT-3.3.4-9"},
@@ -150,5 +150,30 @@ func TestAKnownCrashPassesAndANewOneDoesNot_Integration(t *testing.T) {
 		if fresh.ExitCode() != 3 || len(changes(fresh, "regression")) == 0 {
 			t.Errorf("restarts %v: the new crash gives exit code %d and %q", restarts, fresh.ExitCode(), changes(fresh, ""))
 		}
+	}
+}
+
+// The scenario with the known fault is no part of a quick run, so the update has to play it.
+func TestAnUpdatePlaysAKnownScenarioThatItsFamilyLeavesOut_Integration(t *testing.T) {
+	tier.Integration(t)
+	family := []string{"v5/sweep/invalid-strings"}
+	c := quick(family)
+	c.Reports.Baseline = recorded(t, named(t, "unsubscribe-nul-accepted"), runner.Config{Select: family}).Baseline
+	before := contents(t, c.Reports.Baseline)
+
+	broker{}.judge(t, c)
+
+	if after := contents(t, c.Reports.Baseline); !strings.Contains(before, "\nknown ") || strings.Contains(after, "\nknown ") {
+		t.Errorf("the update changes\n%s\ninto\n%s", before, after)
+	}
+}
+
+func TestANewDelayIsARegression(t *testing.T) {
+	c := recorded(t, broker{}, runner.Config{Select: []string{"v5/3.12.4"}})
+
+	result := broker{policies: settingsOf("qos0-pace=slow")}.judge(t, c)
+
+	if list := strings.Join(changes(result, "regression"), "\n"); result.ExitCode() != 1 || !strings.Contains(list, "late-qos0") {
+		t.Errorf("got exit code %d and %q", result.ExitCode(), list)
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"strings"
 
 	"github.com/mqttcheck/mqttcheck/internal/engine/message"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/gate"
 	"github.com/mqttcheck/mqttcheck/reports"
 )
 
@@ -40,6 +41,21 @@ func Baseline(path string) Output {
 		defer old.Close()
 		return reports.RewriteBaseline(w, r, old)
 	}}
+}
+
+// RecordedIn returns the recorded behaviour in a baseline that is to be updated, or nil. An update repairs most
+// damage, so the only error is that of a file from a later release.
+func RecordedIn(path string) (*gate.Baseline, error) {
+	if info, err := os.Stat(path); streamPath.MatchString(path) || err != nil || !info.Mode().IsRegular() {
+		return nil, nil
+	}
+	return Read(nil, path, func(in io.Reader) (*gate.Baseline, error) {
+		known, err := reports.ReadBaseline(in)
+		if errors.Is(err, gate.ErrLaterRelease) {
+			return nil, err
+		}
+		return gate.Among(known), nil
+	})
 }
 
 // JSON is the output of --json for a result.

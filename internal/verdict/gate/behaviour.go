@@ -18,6 +18,8 @@ type Behaviour struct {
 	Crashes    []Crash
 	// Whole tells that the run went through the whole suite.
 	Whole bool
+
+	asked map[string]int // how many replays were to play each case
 }
 
 // Play is how one execution of a case came out.
@@ -38,19 +40,21 @@ func (p Play) shows(f Fault) bool { return slices.ContainsFunc(p.Faults, f.sameA
 // Fault is a kind of violation.
 type Fault struct {
 	Verdict record.Verdict // Fail or Warn
-	// Statement is the one that was named where the violation was seen. It is empty for a client that has stopped working.
+	// Statement is empty if several could explain the violation, and for a client that has stopped working.
 	Statement string
 	// Identity is empty for a violation in the result of an earlier release.
 	record.Identity
 }
 
-// genericRules are those that only a statement makes specific.
-var genericRules = []string{record.Assertion, record.ValueAssertion, record.ListAssertion, record.PacketFormat}
+// isGeneric tells whether only the statement makes the rule of a fault specific.
+func (f Fault) isGeneric() bool {
+	return slices.Contains([]string{record.Assertion, record.ValueAssertion, record.ListAssertion, record.PacketFormat}, f.Rule)
+}
 
 // sameAs tells whether two faults are of one kind. The statement for a rule of the judge depends on the rest of
 // the history, so it is not compared.
 func (f Fault) sameAs(other Fault) bool {
-	return f.Identity == other.Identity && (f.Statement == other.Statement || !slices.Contains(genericRules, f.Rule))
+	return f.Identity == other.Identity && (f.Statement == other.Statement || !f.isGeneric())
 }
 
 // accepts tells whether a fault that was seen is this one, and is no graver.
@@ -126,6 +130,9 @@ func groupOf(id string) string {
 
 // Limits is the id of the case whose choices are the limits that the profile has measured.
 const Limits = "all/profile/limits"
+
+// Delay returns the id of the case that warns of a late delivery, by the kind of its finding.
+func Delay(kind string) string { return "all/profile/" + kind }
 
 // InProfile tells whether a case is a part of the profile.
 func InProfile(id string) bool {

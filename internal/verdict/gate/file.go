@@ -45,6 +45,9 @@ func firstWord(line string) string {
 	return ""
 }
 
+// ErrLaterRelease is the error of a header with another version.
+var ErrLaterRelease = errors.New("a later release has written this baseline: upgrade mqttcheck")
+
 // LineError is a line that cannot be read.
 type LineError struct {
 	Number int // from 1
@@ -96,7 +99,7 @@ func (b *Baseline) read(words []string, e Entry) (err error) {
 	subject, rest := words[0], words[1:]
 	switch {
 	case kind == formatName && kind+" "+subject != Header:
-		return errors.New("a later release has written this baseline: upgrade mqttcheck")
+		return ErrLaterRelease
 	case kind == formatName, kind == passWord, kind == scenariosWord:
 		return b.readList(kind, subject, rest, e)
 	case kind != choiceWord && subject == crashWord:

@@ -131,11 +131,25 @@ func TestWhichCasesAreReplayed(t *testing.T) {
 		{"and is played once that is cleared", plays{scenario: {lost, "pass"}, sibling: {"untested"}}, []string{sibling}},
 		{"a case that cannot be played", plays{check: {"untested", "untested", "untested"}}, nil},
 		{"a known scenario that its family has left out", plays{family: {"pass"}}, []string{family + "/part"}},
+		{"a case that --fail-fast has left out waits too", plays{check: {lost}, family: {"untested"}}, []string{check}},
 		{"a fix", plays{family + "/part": {"pass"}}, []string{family + "/part"}},
 	} {
 		if got := Pending(b, tc.now.behaviour(1)); !slices.Equal(got, tc.want) {
 			t.Errorf("%s: got %q, want %q", tc.name, got, tc.want)
 		}
+	}
+}
+
+func TestAReplayThatYieldsNothingIsNotRepeated(t *testing.T) {
+	b := updated(t, &Baseline{}, plays{scenario: twice(lost)}.behaviour(2))
+	unselected := record.Case{ID: scenario, Verdict: record.Fail, Violations: []record.Outcome{{Verdict: record.Fail, Excuse: record.Unselected}}}
+	attempts := []record.Attempt{{Check: record.Check{ID: family}, Cases: []record.Case{unselected}}}
+	now := Observe(record.Run{Planned: []string{family}, Attempts: attempts})
+
+	now.Add(record.Run{Planned: Pending(b, now), Attempts: attempts})
+
+	if ids := Pending(b, now); len(ids) > 0 {
+		t.Errorf("%q is pending again", ids)
 	}
 }
 

@@ -23,6 +23,12 @@ func (b *Behaviour) Add(replay record.Run) {
 	for id, plays := range playsOf(replay) {
 		b.Plays[id] = append(b.Plays[id], plays...)
 	}
+	if b.asked == nil {
+		b.asked = map[string]int{}
+	}
+	for _, id := range replay.Planned {
+		b.asked[id]++
+	}
 	if replay.Recording {
 		b.Recordings++
 	}
@@ -149,10 +155,10 @@ func newPlay(verdict record.Verdict, violations []record.Outcome) Play {
 
 func faultOf(o record.Outcome) Fault {
 	f := Fault{Statement: o.Statement, Identity: o.Identity}
-	if o.General {
-		f.Statement = cmp.Or(o.Broad, o.Statement)
-	}
 	f.Rule = cmp.Or(f.Rule, record.Assertion)
-	f.Verdict = grade.Sighting{Statement: f.Statement, Tolerated: o.Verdict == record.Warn}.Verdict(false)
+	f.Verdict = grade.Sighting{Statement: o.Statement, Tolerated: o.Verdict == record.Warn}.Verdict(false)
+	if o.General && !f.isGeneric() { // the narrower statement is a guess, which only the grader may charge
+		f.Statement = o.Broad
+	}
 	return f
 }

@@ -19,38 +19,50 @@ const (
 // Once a regression is confirmed, the answer is certain. Only the replays that are under way are finished then.
 func Pending(b *Baseline, now Behaviour) (ids []string) {
 	changes := Compare(b, now).Changes
-	givenUp := func(id string) bool {
-		return len(now.Plays[id])-len(filter(now.Plays[id], Play.played)) >= mostMisses
-	}
 	decided := slices.ContainsFunc(changes, func(c Change) bool { return c.Kind == Regression && c.Plays >= ConfirmingPlays })
 	suspects := map[string]int{} // by group
 	for _, c := range changes {
 		underWay := c.Plays > ConfirmingPlays/2
-		if c.Plays >= ConfirmingPlays || givenUp(c.Case) || decided && !underWay {
+		if c.Plays >= ConfirmingPlays || now.givenUp(c.Case) || decided && !underWay {
 			continue
 		}
-		switch group := groupOf(c.Case); c.Kind {
+		switch c.Kind {
 		case Regression:
-			if suspects[group]++; suspects[group] <= mostOfFamily {
+			suspects[groupOf(c.Case)]++
+			if suspects[groupOf(c.Case)] <= mostOfFamily {
 				ids = append(ids, c.Case)
 			}
 		case Unplayed:
-			// A scenario is left out if a simpler one fails. If that is a regression, each would wait for it again.
-			if suspects[group] == 0 {
+			// A failure blocks scenarios, or ends the run under --fail-fast. They matter only if it was a race.
+			if len(suspects) == 0 {
 				ids = append(ids, c.Case)
 			}
 		case Fixed:
 			ids = append(ids, c.Case)
 		}
 	}
-	// A family plays some scenarios only as parts of one that fails, so a fix can leave a known case unplayed.
-	for _, e := range b.Entries {
-		unplayed := !slices.ContainsFunc(now.Plays[e.Case], Play.played)
-		familyRan := groupOf(e.Case) != e.Case && slices.ContainsFunc(now.Plays[groupOf(e.Case)], Play.played)
-		if e.Kind == KnownFault && unplayed && familyRan && !decided && !givenUp(e.Case) {
-			ids = append(ids, e.Case)
-		}
+	if !decided {
+		ids = append(ids, LeftOut(b, now)...)
 	}
 	slices.Sort(ids)
 	return slices.Compact(ids)
+}
+
+// LeftOut returns the scenarios with a known fault that their family has not played. A family plays some
+// scenarios only as parts of one that fails, so a fix can leave them out.
+func LeftOut(b *Baseline, now Behaviour) (ids []string) {
+	played := func(id string) bool { return slices.ContainsFunc(now.Plays[id], Play.played) }
+	for _, e := range b.Entries {
+		family := groupOf(e.Case)
+		if e.Kind == KnownFault && family != e.Case && played(family) && !played(e.Case) && !now.givenUp(e.Case) {
+			ids = append(ids, e.Case)
+		}
+	}
+	return ids
+}
+
+// givenUp tells whether further replays of a case are futile. One whose violation is not selected yields no play.
+func (b Behaviour) givenUp(id string) bool {
+	plays := b.Plays[id]
+	return len(plays)-len(filter(plays, Play.played)) >= mostMisses || b.asked[id] > len(plays)+b.Recordings-1
 }
