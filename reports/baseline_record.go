@@ -139,7 +139,9 @@ func withoutReleasedComments(lines []string) (kept []string) {
 	for _, s := range normative.All() {
 		ours["# "+oneLine(s.Summary)] = true
 	}
-	beginnings := []string{"# Known failures of ", "# An entry is a verdict", "# A verdict and a statement alone", "# A comment at the end of an entry"}
+	beginnings := []string{
+		"# Known failures of ", "# An entry is a verdict", "# A verdict and a statement alone", "# A comment at the end of an entry",
+	}
 	for _, line := range lines {
 		line = strings.TrimSpace(line)
 		switch {

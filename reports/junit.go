@@ -158,7 +158,8 @@ func junitRun(r Result) *junitSuite {
 	for _, change := range r.failingChanges() {
 		v := r.changeView(change, TextOptions{})
 		name := strings.TrimSpace("regression " + some(change.Cases[:min(len(change.Cases), 1)], 1))
-		s.add(junitCase{Name: name, Failure: &junitOutcome{Message: clip(v.line(), 500), Type: "regression", Body: "\n" + v.body()}}, 0)
+		failure := &junitOutcome{Message: clip(v.line(), 500), Type: "regression", Body: "\n" + v.body()}
+		s.add(junitCase{Name: name, Failure: failure}, 0)
 	}
 	s.add(c, 0)
 	s.numberTwins()

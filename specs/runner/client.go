@@ -60,8 +60,9 @@ func RunClient(ctx context.Context, c ClientConfig) (reports.Result, error) {
 	out := scheduler.RunClient(limited, o, p.all, checks)
 	tested := slices.DeleteFunc(slices.Clone(checks), func(c scheduler.Check) bool { return !out.Contacts[c.Version].Usable })
 	planCases(&out.Record, p.clientProfile(out), tested)
-	if isDevice := p.client.Listen != ""; len(tested) > 0 && out.Stopped == "" && !isDevice { // a device may need its user for each check
-		o.Progress = remarksOnly{show.progress}
+	isDevice := p.client.Listen != "" // it may need its user for each check
+	if len(tested) > 0 && out.Stopped == "" && !isDevice {
+		o.Progress = remarksOnly(show)
 		p.repeatForBaselines(limited, &out.Record, time.Since(started), p.replayer(o), show.progress)
 		if ctx.Err() != nil {
 			out.Stopped = scheduler.StopInterrupted
@@ -75,7 +76,7 @@ func RunClient(ctx context.Context, c ClientConfig) (reports.Result, error) {
 
 // replayer plays some of the checks again. The first connection in each version measures the profile.
 func (p clientPlan) replayer(o scheduler.ClientOptions) replayer {
-	return func(ctx context.Context, ids []string) (record.Run, bool) {
+	return func(ctx context.Context, ids []string, _ bool) (record.Run, bool) {
 		wanted := slices.Clone(ids)
 		for _, id := range ids {
 			if version, _, _ := strings.Cut(id, "/"); gate.InProfile(id) {

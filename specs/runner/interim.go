@@ -31,8 +31,8 @@ func (p plan) follower(profile preflight.Profile, reducer *reduce.Reducer, show 
 			}
 			announced[f.ID] = true
 		}
-		newDeath := slices.ContainsFunc(result.Findings, func(f reports.Finding) bool { return f.Severity == reports.Critical && !f.Known })
-		return len(announced) > 0 || newDeath
+		newDeath := func(f reports.Finding) bool { return f.Severity == reports.Critical && !f.Known }
+		return len(announced) > 0 || slices.ContainsFunc(result.Findings, newDeath)
 	}
 }
 

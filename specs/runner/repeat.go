@@ -8,8 +8,9 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 )
 
-// A replayer plays the cases with some ids again. It returns false if it can play no more after these.
-type replayer func(ctx context.Context, ids []string) (_ record.Run, more bool)
+// A replayer plays the cases with some ids again, which for a recording are all. It returns false if it can play
+// no more after these.
+type replayer func(ctx context.Context, ids []string, recording bool) (_ record.Run, more bool)
 
 // mostRecordings bounds how often a run that writes a baseline plays all its cases.
 const mostRecordings = 4
@@ -25,7 +26,7 @@ func (p plan) repeatForBaselines(ctx context.Context, run *record.Run, took time
 	more := true
 	add := func(ids []string, recording bool) {
 		var again record.Run
-		again, more = replay(ctx, ids)
+		again, more = replay(ctx, ids, recording)
 		again.Planned = ids
 		again.Recording = recording && more
 		behaviour.Add(again)

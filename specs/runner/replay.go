@@ -31,7 +31,7 @@ type brokerReplays struct {
 }
 
 // replay is a replayer.
-func (r *brokerReplays) replay(ctx context.Context, ids []string) (_ record.Run, more bool) {
+func (r *brokerReplays) replay(ctx context.Context, ids []string, recording bool) (_ record.Run, more bool) {
 	var profile record.Run
 	if slices.ContainsFunc(ids, gate.InProfile) {
 		profile = r.measure(ctx)
@@ -50,7 +50,7 @@ func (r *brokerReplays) replay(ctx context.Context, ids []string) (_ record.Run,
 	o.Interim = nil
 	o.FailFast = false
 	evidence.Set(&o.Target, nil)
-	if whole := len(checks) == len(r.checks); whole {
+	if recording {
 		r.show.begin(len(checks))
 		defer r.show.finish()
 	} else {

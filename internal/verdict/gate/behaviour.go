@@ -1,6 +1,7 @@
 package gate
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -79,10 +80,11 @@ func ParseFault(text string) (Fault, error) {
 	const leastWords, mostWords = 3, 5
 	words := strings.Fields(text)
 	if len(words) < leastWords || len(words) > mostWords || !record.Verdict(words[0]).IsViolation() {
-		return Fault{}, fmt.Errorf("a fault is fail or warn, a statement, a rule, and perhaps an act and a packet type")
+		return Fault{}, errors.New("a fault is fail or warn, a statement, a rule, and perhaps an act and a packet type")
 	}
 	words = append(words, "", "")
-	f := Fault{Verdict: record.Verdict(words[0]), Identity: record.Identity{Rule: words[2], Act: record.Act(words[3]), Packet: words[4]}}
+	f := Fault{Verdict: record.Verdict(words[0])}
+	f.Identity = record.Identity{Rule: words[2], Act: record.Act(words[3]), Packet: words[4]}
 	if words[1] != noStatement {
 		f.Statement = words[1]
 	}

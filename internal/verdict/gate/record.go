@@ -138,7 +138,8 @@ func (b *Baseline) inherit(removed Entry) {
 		if removed.Kind == SteadyChoice {
 			return e.Case == removed.Case && e.Choice.Key == removed.Choice.Key
 		}
-		return e.Title == removed.Title && e.Title != "" || e.Case != "" && groupOf(e.Case) == groupOf(removed.Case) && e.Fault == removed.Fault
+		sameFault := e.Case != "" && groupOf(e.Case) == groupOf(removed.Case) && e.Fault == removed.Fault
+		return sameFault || e.Title != "" && e.Title == removed.Title
 	}
 	heirs := filter(b.Entries, sameFinding)
 	first := slices.IndexFunc(b.Entries, sameFinding)
