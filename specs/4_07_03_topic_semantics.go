@@ -191,7 +191,7 @@ func manyLevels(b *probe.Broker, v version) {
 		for _, n := range []string{"100", "300", "1000", "10000"} {
 			topic, levels := b.Topic(), map[string]int{"100": 100, "300": 300, "1000": 1000, "10000": 10000}[n]
 			topic += strings.Repeat("/l", max(0, levels-1-strings.Count(topic, "/")))
-			if !scenario.RoundTrips(b, topic) {
+			if !scenario.RoundTrips(scenario.Patiently(b), topic) { // to be slow is no limit
 				break
 			}
 			most = n

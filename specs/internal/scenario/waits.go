@@ -98,6 +98,13 @@ func Poll(b *probe.Broker, so func(wait time.Duration) bool) bool {
 	return so(GlanceWait(b)) || so(ShortWait(b)) || so(b.Timeout)
 }
 
+// Patiently returns the same broker with a longer timeout, for requests that give it much work.
+func Patiently(b *probe.Broker) *probe.Broker {
+	patient := *b
+	patient.Timeout = busyWait(b) / 2 // a check has time for several such waits
+	return &patient
+}
+
 // AwaitIdle waits, within bounds, until the broker is done with what was sent: an
 // ordinary SUBSCRIBE is answered. Some search a topic of n levels in n² steps, and
 // nobody else is served meanwhile.
