@@ -150,7 +150,7 @@ var cleanStartDefects = []Defect{
 		Breaks: []string{"v311/3.1.2.4-session-without-content", "v5/MQTT-3.2.2-3"},
 		apply: func(f *faults) {
 			f.Detached = func(_ *server.Server, se *server.Session, _ server.Ending) {
-				if len(se.Subs)+len(se.Queue)+len(se.Unacked) == 0 {
+				if len(se.Subs)+len(se.Queue)+len(se.Unacked)+len(se.Inbox.Pending) == 0 {
 					se.Expiry = 0
 				}
 			}
