@@ -2,7 +2,6 @@ package proof
 
 import (
 	"flag"
-	"fmt"
 	"maps"
 	"math/rand/v2"
 	"path/filepath"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/reference/core"
+	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/runner"
 )
 
@@ -23,7 +23,17 @@ const (
 	// narrowPercent is the largest share of the suite's checks that a narrow defect disturbs.
 	narrowPercent = 5
 	// caughtPercent is the least share of the sets in which the last defect has to fail the baseline of the others.
+	// Sets in which it is hidden do not count.
 	caughtPercent = 95
+)
+
+// setOutcome is what a baseline has made of the last defect of a set.
+type setOutcome string
+
+const (
+	lastCaught setOutcome = "caught"
+	lastHidden setOutcome = "hidden" // every case that it fails on its own is already failing or blocked
+	lastMissed setOutcome = "missed"
 )
 
 // races are the defects that strike only now and then.
@@ -43,7 +53,7 @@ func TestSetsOfDefects_Integration(t *testing.T) {
 			d := lookup(t, name)
 			set, selectors = append(set, d), append(selectors, p.own(d)...)
 		}
-		if !trySet(t, set, quick(append(selectors, set[0].Breaks[0]))) {
+		if trySet(t, set, quick(append(selectors, set[0].Breaks[0]))) != lastCaught {
 			t.Error("the baseline of four defects accepts the fifth")
 		}
 		return
@@ -52,40 +62,38 @@ func TestSetsOfDefects_Integration(t *testing.T) {
 	for n := range names {
 		names[n] = strconv.Itoa(n)
 	}
-	const caught = "caught"
 	pool := &narrowDefects{prover: p, disturbed: map[string]map[string]bool{}}
 	outcomes := spread(t, names, func(t *testing.T, name string) string {
 		set := pool.draw(t, rand.New(rand.NewPCG(*seed, hash("set", name))))
-		t.Logf("defects: %s", defectNames(set))
-		if trySet(t, set, quick(pool.selectors(set))) {
-			return caught
-		}
-		return fmt.Sprint(defectNames(set))
+		t.Logf("set %s has the defects %s", name, defectNames(set))
+		return string(trySet(t, set, quick(pool.selectors(set))))
 	})
-	tried := len(outcomes)
-	if tried == 0 { // in a worker
+	if len(outcomes) == 0 { // in a worker
 		return
 	}
-	maps.DeleteFunc(outcomes, func(_, outcome string) bool { return outcome == caught })
+	setsWith := map[setOutcome][]string{}
 	for _, name := range sortedKeys(outcomes) {
-		t.Logf("set %s: the baseline accepts the last of %s", name, outcomes[name])
+		outcome := setOutcome(outcomes[name])
+		setsWith[outcome] = append(setsWith[outcome], name)
 	}
-	failed := tried - len(outcomes)
-	t.Logf("the fifth defect fails the baseline in %d of %d sets", failed, tried)
-	if 100*failed < caughtPercent*tried {
-		t.Errorf("want at least %d %%", caughtPercent)
+	caught, missed := len(setsWith[lastCaught]), len(setsWith[lastMissed])
+	t.Logf("the fifth defect fails the baseline in %d of %d sets; it is hidden in the sets %s, and missed in %s",
+		caught, len(outcomes), setsWith[lastHidden], setsWith[lastMissed])
+	if 100*caught < caughtPercent*(caught+missed) {
+		t.Errorf("want at least %d %% of the sets in which it is not hidden", caughtPercent)
 	}
 }
 
 // trySet writes a baseline for all defects but the last, and demands that it holds for them in
-// another order of the checks. It tells whether the last defect then fails the run.
-func trySet(t *testing.T, set []core.Defect, c runner.Config) (caught bool) {
+// another order of the checks. Then it adds the last defect.
+func trySet(t *testing.T, set []core.Defect, c runner.Config) setOutcome {
 	t.Helper()
 	known, file := withDefects(set[:len(set)-1]...), filepath.Join(t.TempDir(), "known.txt")
 	writing := c
 	writing.Reports.Baseline = file
-	known.judge(t, writing)
+	before := known.judge(t, writing)
 
+	plain := c
 	c.Baseline = file
 	shuffled := c
 	shuffled.Shuffle, shuffled.Seed = true, int64(hash(known.defects...))
@@ -95,7 +103,24 @@ func trySet(t *testing.T, set []core.Defect, c runner.Config) (caught bool) {
 
 	result := withDefects(set...).judge(t, c)
 	demandOnlyViolated(t, result, set)
-	return result.ExitCode() == 1
+	if result.ExitCode() == 1 {
+		return lastCaught
+	}
+	alone := withDefects(set[len(set)-1]).judge(t, plain)
+	if overlap(casesWith(alone, reports.Fail), casesWith(before, reports.Pass)) {
+		return lastMissed
+	}
+	return lastHidden
+}
+
+// casesWith returns the cases that had a verdict in every play.
+func casesWith(result reports.Result, verdict reports.Verdict) (ids []string) {
+	for _, g := range result.Recording.Groups {
+		if !slices.ContainsFunc(g.Plays, func(p reports.Play) bool { return p.Verdict != verdict }) {
+			ids = append(ids, g.Cases...)
+		}
+	}
+	return ids
 }
 
 // narrowDefects draws from the narrow defects. A defect is narrow if it fails a plain run, and the
