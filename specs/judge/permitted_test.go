@@ -10,6 +10,10 @@ import (
 
 // permitted has histories that look like violations and are none, in MQTT 5.0.
 var permitted = map[string]func(s *stage){
+	"the first of two copies in flight is retransmitted with its own identifier": func(s *stage) {
+		sub, _ := inFlight(s, 1)
+		sub.get(numbered(2, msg("m", 1))).cut().resume("c1").get(dup(msg("m", 1)))
+	},
 	"nobody waited":      func(s *stage) { s.connect("c1").send(subscribeP).ping() },
 	"the wait was short": func(s *stage) { s.connect("c1").send(subscribeP).waitFor(time.Second, wire.SUBACK) },
 	"a copy with RETAIN 1 may precede the storing": func(s *stage) {

@@ -97,7 +97,9 @@ func (j *judge) notRetransmitted(c *conn, f *flight, other *delivery) {
 	id := d.Packet.ID
 	found := finding{on: c, triggers: []place{d.At, c.Accepted}}
 	if other != nil {
-		if subs, _ := during(other, 0); len(subs) == 1 && len(d.Messages) == 1 && other.Flight != nil && other.Packet.ID != id && f.Acked == never &&
+		// A repeat belongs to another copy of the message, and has kept the identifier of that.
+		renumbered := other.Flight != nil && other.Packet.ID != id && !other.Repeat
+		if subs, _ := during(other, 0); len(subs) == 1 && len(d.Messages) == 1 && renumbered && f.Acked == never &&
 			!d.Content.Messages[0].Packet.Retain && other.At < c.Session.Doubt && (other.Packet.Dup || other.Packet.QoS == 2) {
 			found.rule, found.at, found.general = identifierChanged, other.At, !plainFlight(d)
 			found.expected = say("%s is retransmitted with its Packet Identifier %d", named(d.Content), id)
