@@ -102,7 +102,7 @@ func (r *Result) applyGate(file string, b *gate.Baseline, replays []record.Run) 
 		}
 	}
 	for _, e := range d.FixedCrashes {
-		g.Changes = append(g.Changes, Change{Kind: string(gate.Fixed), Title: e.Title, Was: e.Crash.Kind, Now: "does not"})
+		g.Changes = append(g.Changes, Change{Kind: string(gate.Fixed), Title: e.Title, Was: crashInWords(e.Crash.Kind), Now: withoutFault})
 		r.Baseline.Fixed = append(r.Baseline.Fixed, e.String())
 	}
 }

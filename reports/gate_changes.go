@@ -66,11 +66,20 @@ func (r Result) observed(check, key string) string {
 	return strings.Join(values, "; ")
 }
 
+const withoutFault = "free of that fault"
+
+// crashInWords returns what follows "was" or "now" for a kind of crash.
+func crashInWords(kind string) string {
+	if kind == string(Died) || kind == string(record.ClientCrashed) {
+		return "crashing"
+	}
+	return "stalling"
+}
+
 func crashChange(f Finding) Change {
-	now := map[string]string{string(Died): "dies", string(record.ClientCrashed): "crashes"}[f.Kind]
 	return Change{
 		Kind: string(gate.Regression), Title: f.Title, Cases: f.Checks, Confirmed: true, Command: f.Command,
-		Was: "did not", Now: cmp.Or(now, "stops serving"),
+		Was: withoutFault, Now: crashInWords(f.Kind),
 	}
 }
 
@@ -115,7 +124,7 @@ func (r Result) wasAndNow(c gate.Change) (was, now string) {
 	case c.Kind == gate.Fixed && c.Now.Verdict == record.Pass:
 		return was, "passing"
 	case c.Kind == gate.Fixed:
-		return was, "free of that fault"
+		return was, withoutFault
 	case len(c.Now.Faults) > 0:
 		return was, r.faultsInWords(c.Now.Faults)
 	}
