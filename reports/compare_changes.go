@@ -1,7 +1,9 @@
 package reports
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/mqttcheck/mqttcheck/internal/verdict/gate"
@@ -40,12 +42,17 @@ func changesBetween(before, after Result) changes {
 	if held.gate().Compared == 0 { // the runs have no check in common
 		return c
 	}
+	newlyViolated := c.New
 	c.New, c.Unreplayed = nil, true
 	for _, found := range held.gate().Changes {
 		v := held.changeView(found, TextOptions{})
 		line := change{Rule: v.Head, Note: clip(strings.TrimPrefix(v.Cases+": "+v.Story, ": "), 300)}
 		if v.Fails {
-			c.New = append(c.New, line)
+			for _, line := range after.statementsOf(found, newlyViolated, line) {
+				if !slices.Contains(c.New, line) {
+					c.New = append(c.New, line)
+				}
+			}
 		} else if found.is(gate.Unknown) {
 			c.Unknown = append(c.Unknown, line)
 		} else if found.is(gate.Unplayed) {
@@ -53,6 +60,24 @@ func changesBetween(before, after Result) changes {
 		}
 	}
 	return c
+}
+
+// statementsOf returns the lines of the newly violated statements that a regression has failed. Only those link to
+// a statement. Without any, it returns the line of the regression itself.
+func (r Result) statementsOf(regression Change, newlyViolated []change, itself change) (lines []change) {
+	statement := statementsByID(r)
+	failsThere := func(c Check) bool {
+		return c.Verdict == Fail && slices.Contains(regression.Cases, cmp.Or(c.SeenIn, c.ID))
+	}
+	for _, line := range newlyViolated {
+		if slices.ContainsFunc(statement(line.ID).Checks, failsThere) {
+			lines = append(lines, line)
+		}
+	}
+	if len(lines) == 0 {
+		return []change{itself}
+	}
+	return lines
 }
 
 // changedVerdicts compares the statements and the incidents of two results.
