@@ -375,6 +375,7 @@ func TestTheProfileReportsWhatItCannotRemove(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		time.Sleep(time.Second) // the broker also holds a Session for each connection whose end it has yet to see
 		held := broker.Holding().Sessions
 		if len(held) == 0 {
 			t.Fatal("the broker has kept no Session")
