@@ -27,6 +27,8 @@ type Options struct {
 	// Restart stops the broker and returns when it serves again. Where it is nil, steps that
 	// restart the broker are left out.
 	Restart func(context.Context) error
+	// Kill is Restart for a stop without a warning.
+	Kill func(context.Context) error
 
 	// Run replaces {run} in the script, and has five letters and digits (default: random ones).
 	Run string
@@ -99,6 +101,9 @@ type player struct {
 	payloads map[flow]string // of the deliveries whose acknowledgements are held back
 	late     []lateWait
 	stopped  bool // by a wait that failed
+
+	latest    wire.EventID // in the steps of the trace that latestEvent has read
+	stepsRead int
 }
 
 // note appends an event to the log.
@@ -138,7 +143,10 @@ func (p *player) carryOut(ctx context.Context, st script.Step) {
 		p.await(ctx, p.now[st.Client], st)
 		return
 	case script.Restart:
-		p.restart(ctx)
+		p.restart(ctx, p.o.Restart, func(t *wire.Trace) { t.RestartedDurably("the broker is stopped and started again") })
+		return
+	case script.Kill:
+		p.restart(ctx, p.o.Kill, (*wire.Trace).Restarted)
 		return
 	case script.Open:
 		p.open(ctx, st)
@@ -243,17 +251,17 @@ func (p *player) stall(ctx context.Context, l *link, d time.Duration) {
 }
 
 // restart has the broker restarted, which ends all connections.
-func (p *player) restart(ctx context.Context) {
-	if p.o.Restart == nil {
+func (p *player) restart(ctx context.Context, restart func(context.Context) error, record func(*wire.Trace)) {
+	if restart == nil {
 		return
 	}
 	if p.pumpAll(); len(p.log.Conns) > 0 {
 		p.note(Event{Kind: Restarted})
 	}
 	if p.o.Trace != nil {
-		p.o.Trace.RestartedDurably("the broker is stopped and started again")
+		record(p.o.Trace)
 	}
-	_ = p.o.Restart(ctx) // a broker that stays away refuses the next connection
+	_ = restart(ctx) // a broker that stays away refuses the next connection
 	p.dropAll()
 }
 

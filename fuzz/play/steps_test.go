@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/mqttcheck/mqttcheck/fuzz/script"
 	"github.com/mqttcheck/mqttcheck/internal/base/network"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/virtual"
 	"github.com/mqttcheck/mqttcheck/reference"
@@ -80,6 +81,27 @@ func TestARestartEndsAllConnections(t *testing.T) {
 		_, after, restarted := strings.Cut(text, "the broker is restarted\n")
 		if restarts != 1 || !restarted || strings.Contains(after, "PING") {
 			t.Errorf("%d restarts:\n%s", restarts, text)
+		}
+	})
+}
+
+func TestAKillIsNoOrderlyRestart(t *testing.T) {
+	virtual.Test(t, func(t *testing.T, nw network.Network) {
+		kills, trace := 0, wire.NewTrace()
+		o := Options{Address: start(t, nw, reference.Options{}), Trace: trace, Kill: func(context.Context) error { kills++; return nil }}
+		s, err := script.ParseText("kill > CONNECT\nkill < CONNACK\nkill # the broker\nkill > CONNECT\nkill must CONNACK\n")
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		log := Play(t.Context(), s, o)
+
+		killed := func(s wire.Step) bool { return s.Kind == wire.StepRestarted && !s.Durable }
+		if _, failed := log.Failed(); failed || kills != 1 || !slices.ContainsFunc(trace.History().Steps, killed) {
+			t.Errorf("%d kills:\n%s", kills, log.Text())
+		}
+		if text := s.Text(); !strings.Contains(text, "\nkill\n") || strings.Contains(text, "open") {
+			t.Errorf("the script is printed as\n%s", text)
 		}
 	})
 }

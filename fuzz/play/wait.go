@@ -6,7 +6,6 @@ import (
 	"context"
 	"encoding/binary"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -39,36 +38,20 @@ func (l *Log) Failed() (Wait, bool) {
 	return Wait{}, false
 }
 
-// inbox has the packets of a connection as patterns see them.
-type inbox struct {
-	packets []fields.Packet
-	events  []wire.EventID
-	taken   []bool // by a wait
-}
-
-func (l *link) readInbox() *inbox {
-	in := &l.inbox
-	got, _ := l.conn.From(len(in.packets))
-	for _, r := range got[:l.seen-len(in.packets)] {
-		in.packets, in.events, in.taken = append(in.packets, fields.Received(r)), append(in.events, r.Event), append(in.taken, false)
-	}
-	return in
-}
-
 // take takes the first packets that match, if there are enough that no earlier wait has taken.
 func (l *link) take(want fields.Pattern) (last wire.EventID, met bool) {
 	if want.Type == fields.Close {
 		return 0, l.ended && !l.cut
 	}
-	in := l.readInbox()
-	found := slices.DeleteFunc(want.Find(in.packets), func(i int) bool { return in.taken[i] })
-	if len(found) < want.Count() {
-		return 0, false
+	return l.readInbox().take(want)
+}
+
+func (l *link) readInbox() *inbox {
+	got, _ := l.conn.From(len(l.inbox.packets))
+	for _, r := range got[:l.seen-len(l.inbox.packets)] {
+		l.inbox.add(r)
 	}
-	for _, i := range found[:want.Count()] {
-		in.taken[i], last = true, in.events[i]
-	}
-	return last, true
+	return &l.inbox
 }
 
 // takeHeld takes the oldest acknowledgement of a type that is due for a message, or for any if that is nil.
@@ -82,16 +65,11 @@ func (p *player) takeHeld(l *link, kind wire.Type, message *fields.Pattern) (id 
 	}
 	id = l.held[i].ID
 	l.held = slices.Delete(l.held, i, i+1)
-	acknowledged := fields.Pattern{Type: wire.PUBLISH, Fields: fields.List{{Name: "id", Value: strconv.Itoa(int(id))}}}
+	acknowledged := wire.PUBLISH
 	if kind == wire.PUBCOMP {
-		acknowledged.Type = wire.PUBREL
+		acknowledged = wire.PUBREL
 	}
-	in := l.readInbox()
-	if found := acknowledged.Find(in.packets); len(found) > 0 {
-		latest := found[len(found)-1]
-		in.taken[latest], event = true, in.events[latest]
-	}
-	return id, event, true
+	return id, l.readInbox().takeLatest(acknowledged, id), true
 }
 
 // flow is a delivery to a client. It may go on after a reconnect.
@@ -154,13 +132,14 @@ type lateWait struct {
 	met   func() bool
 }
 
-func (p *player) latestEvent() (latest wire.EventID) {
+func (p *player) latestEvent() wire.EventID {
 	if p.o.Trace != nil {
-		for _, s := range p.o.Trace.History().Steps {
-			latest = max(latest, s.Event)
+		for _, s := range p.o.Trace.History().Steps[p.stepsRead:] {
+			p.latest = max(p.latest, s.Event)
+			p.stepsRead++
 		}
 	}
-	return latest
+	return p.latest
 }
 
 // serve acknowledges what arrives on all connections, until done returns true or a time is reached.

@@ -69,7 +69,7 @@ func (c *client) follow(st Step) {
 		c.version, c.connected, c.holds = st.Version, true, false
 	case st.Op == Hold, st.Op == HoldPubcomp:
 		c.holds = true
-	case st.Op == Finish, st.Op == Reset, st.Op == Restart, closes, disconnects:
+	case st.Op == Finish, st.Op == Reset, st.restarts(), closes, disconnects:
 		c.connected = false
 	}
 }
@@ -98,6 +98,15 @@ func (p *parser) add(c *client, st Step) error {
 	return nil
 }
 
+// addForAll adds a step that belongs to no client.
+func (p *parser) addForAll(line int, st Step) error {
+	st.Line = line
+	for _, c := range p.clients {
+		c.follow(st)
+	}
+	return p.add(&client{}, st)
+}
+
 var verbs = []string{"must", "never", "open", "frames", "fence", "fin", "rst", "hold", "ack", "stall"}
 
 // line reads one line that is not empty.
@@ -106,19 +115,20 @@ func (p *parser) line(number int, line string) error {
 	if err != nil {
 		return err
 	}
-	if first = strings.ToLower(first); first == "pause" || first == "restart" {
+	first = strings.ToLower(first)
+	if first == "pause" || first == "restart" {
 		st, _, err := parseLine(strings.ToLower(line))
-		if st.Line = number; err != nil {
+		if err != nil {
 			return err
 		}
-		for _, c := range p.clients {
-			c.follow(st)
-		}
-		return p.add(&client{}, st)
+		return p.addForAll(number, st)
 	}
 	verb, rest, err := nextField(rest)
 	if err != nil {
 		return err
+	}
+	if first == "kill" && verb == "" { // with more words, it is the name of a client
+		return p.addForAll(number, Step{Op: Kill})
 	}
 	verb = strings.ToLower(verb)
 	if err := checkArrow(first, verb); err != nil {

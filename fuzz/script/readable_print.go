@@ -19,7 +19,7 @@ func (s Script) Lines() []string {
 	clients := map[int]*client{}
 	lines := make([]string, len(s))
 	for i, st := range s {
-		if st.Op == Restart {
+		if st.restarts() {
 			for _, c := range clients {
 				c.follow(st)
 			}

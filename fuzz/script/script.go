@@ -38,6 +38,7 @@ const (
 	Must   // wait for packets; if they do not arrive, the broker has failed
 	Never  // wait for packets; if they arrive, the broker has failed
 	Answer // wait for a message, and send an acknowledgement with its Packet Identifier
+	Kill   // end the broker without a warning, and start it again
 )
 
 // MaxClients is how many clients a script may have that are known by a letter. Each can have any number of connections,
@@ -73,7 +74,9 @@ type (
 func (s Step) ClientName() string { return cmp.Or(s.Name, Name(s.Client)) }
 
 // OfClient tells whether a client does the step.
-func (s Step) OfClient() bool { return s.Op != Pause && s.Op != Restart }
+func (s Step) OfClient() bool { return s.Op != Pause && !s.restarts() }
+
+func (s Step) restarts() bool { return s.Op == Restart || s.Op == Kill }
 
 // Equal tells whether two steps are the same.
 func (s Step) Equal(other Step) bool {
@@ -114,9 +117,9 @@ func (s Script) Framed() bool {
 	return slices.ContainsFunc(s, func(st Step) bool { return len(st.Frames) > 0 })
 }
 
-// Restarts tells whether the script restarts the broker.
+// Restarts tells whether the script restarts or kills the broker.
 func (s Script) Restarts() bool {
-	return slices.ContainsFunc(s, func(st Step) bool { return st.Op == Restart })
+	return slices.ContainsFunc(s, Step.restarts)
 }
 
 // Duration returns the sum of the pauses.

@@ -80,6 +80,8 @@ func (s Step) appendPlain(b []byte, v wire.Version) []byte {
 		return fmt.Appendf(b, "pause %s", s.Pause)
 	case s.Op == Restart:
 		return append(b, "restart"...)
+	case s.Op == Kill:
+		return append(b, "kill"...)
 	case s.Op == Stall:
 		return fmt.Appendf(b, "%s stall %s", s.ClientName(), s.Pause)
 	case s.Op == Acknowledge && s.Code != 0:

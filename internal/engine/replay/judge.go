@@ -48,11 +48,17 @@ func (p *Played) connName(index int) string {
 	return p.Trace.History().Conns[index-refused].Name
 }
 
-// Line returns the line of the script that was running when an event of the trace happened.
+// Line returns the line of the script that was running when an event of the trace happened. The play has ended.
 func (p *Played) Line(event wire.EventID) int {
 	steps := p.Trace.History().Steps
-	at := slices.IndexFunc(steps, func(s wire.Step) bool { return s.Event == event })
-	if at < 0 {
+	if p.places == nil {
+		p.places = make(map[wire.EventID]int, len(steps))
+		for at, s := range slices.Backward(steps) {
+			p.places[s.Event] = at
+		}
+	}
+	at, found := p.places[event]
+	if !found {
 		at = len(steps)
 	}
 	begun, _ := slices.BinarySearch(p.Log.Began, at+1)

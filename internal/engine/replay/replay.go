@@ -35,8 +35,8 @@ type Options struct {
 	// Linger keeps the connections open after the last step while it returns true. The Log of the play
 	// is still nil then.
 	Linger func(p *Played, since time.Duration) bool
-	// Restart is that of play.Options.
-	Restart func(context.Context) error
+	// Restart stops or kills the broker and starts it again. It may be nil.
+	Restart func(ctx context.Context, kill bool) error
 	// Enhanced has the data for Authentication Methods, or is nil.
 	Enhanced play.Authenticator
 	// Secrets are masked in the trace, like those of the target.
@@ -60,9 +60,13 @@ type Played struct {
 	target probe.Target
 	settle time.Duration
 	began  time.Time
+	places map[wire.EventID]int // of the events among the steps, once Line needs them
 
 	plainTopics bool
 }
+
+// longScript is the number of steps from which a connection may read more packets than a check ever does.
+const longScript = 2000
 
 // Play plays a script. It cleans up even if the context has ended.
 func (b Broker) Play(ctx context.Context, s script.Script, o Options) *Played {
@@ -71,6 +75,9 @@ func (b Broker) Play(ctx context.Context, s script.Script, o Options) *Played {
 	privacy := b.Target.Privacy()
 	privacy.Own, privacy.Secrets = []string{p.Run}, append(privacy.Secrets, o.Secrets...)
 	p.Trace = wire.NewPrivateTrace(privacy)
+	if len(s) > longScript {
+		p.Trace.Endure()
+	}
 	limits := newLimits(b, p.Run)
 	options := play.Options{
 		Address: b.Target.Address(), Patience: cmp.Or(b.Target.Timeout, probe.DefaultTimeout) + b.Target.ResumeDelay + b.Target.QoS0Delay,
@@ -84,7 +91,11 @@ func (b Broker) Play(ctx context.Context, s script.Script, o Options) *Played {
 	if o.Prefix {
 		options.Address = b.Target.Address()
 	}
-	options.Trace, options.Lenient, options.Restart = p.Trace, o.Lenient, o.Restart
+	options.Trace, options.Lenient = p.Trace, o.Lenient
+	if o.Restart != nil {
+		options.Restart = func(ctx context.Context) error { return o.Restart(ctx, false) }
+		options.Kill = func(ctx context.Context) error { return o.Restart(ctx, true) }
+	}
 	options.Linger = func(since time.Duration) bool { return limits.refusal == nil && o.Linger != nil && o.Linger(p, since) }
 	p.Log = play.Play(ctx, s, options)
 	p.Refusal = limits.refusal

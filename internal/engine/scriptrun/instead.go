@@ -49,14 +49,17 @@ func (p *played) nearMiss(w play.Wait) (wire.Received, bool) {
 	if c == nil || st.Op == script.Answer || st.Want.Type == fields.Close || st.Want.Times > 1 {
 		return wire.Received{}, false
 	}
+	taken := map[wire.EventID]bool{}
+	for _, earlier := range p.Log.Waits {
+		taken[earlier.Event] = taken[earlier.Event] || earlier.Met
+	}
 	for _, s := range slices.Backward(p.read.Steps) {
 		if s.Conn != c.Index || s.Kind != wire.StepReceived || s.Event > w.Event || s.Packet.Type != st.Want.Type {
 			continue
 		}
-		taken := slices.ContainsFunc(p.Log.Waits, func(earlier play.Wait) bool { return earlier.Met && earlier.Event == s.Event })
 		payload := strings.ReplaceAll(st.Want.Fields.Get("payload"), fields.Run, p.Run)
 		otherMessage := st.Want.Fields.Has("payload") && fields.Received(s.Packet).Payload() != payload
-		if !taken && !otherMessage {
+		if !taken[s.Event] && !otherMessage {
 			return s.Packet, true
 		}
 	}

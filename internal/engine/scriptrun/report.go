@@ -25,6 +25,7 @@ type violation struct {
 	confirmation record.Confirmation
 	deadline     bool   // of an assertion, which no play extends
 	assertion    string // that has failed for the same behaviour
+	unrequired   string // why the specification does not require the packet of an assertion
 }
 
 // report adds the plays of a round to the result.
@@ -160,6 +161,9 @@ func (t *test) assertionViolation(p *played, step int, a record.Attempt, verdict
 	if v.Verdict = verdict; len(a.Confirmations) > 0 {
 		v.confirmation = a.Confirmations[0]
 	}
+	if w, failed := p.Log.Failed(); failed {
+		v.unrequired = t.shown(p, p.whyNotRequired(w))
+	}
 	// The key has no line number, so that it stays the same when other lines change.
 	v.key = fmt.Sprintf("assertion-%08x", crc32.ChecksumIEEE([]byte(v.Expected)))
 	switch closes := st.Want.Type == fields.Close; {
@@ -187,6 +191,7 @@ func withAssertion(list []violation, assertion violation) []violation {
 		if !slices.Contains(judged.Rules, grade.UncertainStatement) {
 			return append(list, assertion)
 		}
+		assertion.unrequired = ""
 		assertion.Marks = judged.Marks // the judge has no statement to add, but knows what led to the packet
 		return append(slices.Delete(list, i, i+1), assertion)
 	}
@@ -240,6 +245,9 @@ func (t *test) addFault(v violation) {
 	}
 	fact("Script", fmt.Sprintf("%s:%d", t.file.Path, v.line))
 	fact("Assertion", v.assertion)
+	if v.unrequired != "" {
+		fact("Note", "The specification does not require this packet, so the script may be wrong: "+v.unrequired+".")
+	}
 	fact("About", t.hide(t.file.About))
 	fact("Second play", v.secondPlay())
 	t.result.Faults = append(t.result.Faults, fault)

@@ -50,13 +50,13 @@ func (b *Broker) Restart(ctx context.Context, kill bool, ended func(forced bool)
 	return b.Hook(kill)
 }
 
-// RestartIfAlive is an orderly Restart for the step of a script. A broker that has died stays dead,
+// RestartIfAlive is Restart for the step of a script. A broker that has died stays dead,
 // because the restart would hide the death.
-func (b *Broker) RestartIfAlive(ctx context.Context) error {
+func (b *Broker) RestartIfAlive(ctx context.Context, kill bool) error {
 	if death := b.Death(); death != nil {
 		return errors.New(death.Seen)
 	}
-	return b.Restart(ctx, false, nil)
+	return b.Restart(ctx, kill, nil)
 }
 
 // Renew restarts the broker, and returns when it passes a control round trip. A start that fails is tried a

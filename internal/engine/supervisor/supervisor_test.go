@@ -34,7 +34,7 @@ func TestTheOutputOfABrokerHoldsNoCredential(t *testing.T) {
 
 func TestTheStepOfAScriptDoesNotRestartADeadBroker(t *testing.T) {
 	b := Broker{Process: ended{}, Redact: strings.Clone}
-	err := b.RestartIfAlive(t.Context())
+	err := b.RestartIfAlive(t.Context(), false)
 	if err == nil || b.Generation() != 0 {
 		t.Errorf("error %v in generation %d", err, b.Generation())
 	}

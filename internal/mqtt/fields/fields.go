@@ -162,7 +162,11 @@ func unknownName(t wire.Type, name string, known []string) error {
 	if len(known) == 0 {
 		return fmt.Errorf("%s has no fields: remove %.40q", t, name)
 	}
-	return fmt.Errorf("%s has no field %.40q: did you mean %s?", t, name, Suggest(name, known))
+	meant := Suggest(name, known)
+	if strings.HasPrefix(canonicalName(name), "topic") && slices.Contains(known, "filter") {
+		meant = "filter"
+	}
+	return fmt.Errorf("%s has no field %.40q: did you mean %s?", t, name, meant)
 }
 
 // New checks the name and value of a field in a packet that a client sends. others are further names
