@@ -62,7 +62,9 @@ type Finding struct {
 	Control string `json:"control,omitempty"`
 	// Script is the reduced exchange as a whole .mqr file, for mqttcheck replay.
 	Script string `json:"script,omitempty"`
-	// Facts are what a campaign adds, such as how often it recurs, or the nodes of a cluster.
+	// Transport is the scheme of the listener on which the trace was recorded, if that is not the scheme of the target.
+	Transport string `json:"transport,omitempty"`
+	// Facts are further details, such as how often the fault recurs, or the nodes of a cluster.
 	Facts []Fact `json:"facts,omitempty"`
 	// Output is what the broker wrote about it, such as a stack.
 	Output string `json:"output,omitempty"`

@@ -16,6 +16,10 @@ func (r Result) issueText(f Finding, rep reproducer) string {
 	fmt.Fprintf(&b, "<!-- %s -->\n## %s\n\n", signature, markdownText(f.title()))
 	fmt.Fprintf(&b, "- %s: %s\n", r.subject().Heading(), markdownText(r.programName()))
 	fmt.Fprintf(&b, "- Found by: mqttcheck %s\n", markdownText(clip(r.Tool.Version, 80)))
+	transport := r.transportOf(f)
+	if !transport.isPlain() {
+		fmt.Fprintf(&b, "- Transport: %s\n", transport.name())
+	}
 	if link := specLink(f.statement()); link != "" { // so the key is one of ours
 		rule := fmt.Sprintf("[%s, %s](%s)", VersionName(versionOf(f.statement())), bareID(f.statement()), link)
 		fmt.Fprintf(&b, "- Rule: %s\n", strings.TrimSpace(rule+" "+markdownText(r.rule(f))))
@@ -36,7 +40,7 @@ func (r Result) issueText(f Finding, rep reproducer) string {
 	b.WriteString("### How to reproduce it\n\n")
 	if rep.script != "" {
 		fmt.Fprintf(&b, "Save this script as `%s.mqr`:\n\n%s", rep.name, fenced(rep.script))
-		fmt.Fprintf(&b, "Then play it against the broker:\n\n%s", fenced("mqttcheck replay "+rep.name+".mqr mqtt://HOST:PORT"))
+		fmt.Fprintf(&b, "Then play it against the broker:\n\n%s", fenced("mqttcheck replay "+rep.name+".mqr "+transport.placeholder()))
 	}
 	if rep.python != "" {
 		fmt.Fprintf(&b, "If `%[1]s.py` is attached, `python3 %[1]s.py HOST PORT` does the same without mqttcheck. "+

@@ -47,8 +47,8 @@ type shape struct {
 var resultShape = func() shape {
 	other := shape{quota: &quota{"entries in its other lists", maxEntries}}
 	events := shape{quota: &quota{"trace events", maxResultEvents}}
-	reduction := shape{fields: map[string]shape{"trace": events}}
-	checks := shape{&quota{"checks", maxResultChecks}, map[string]shape{"trace": events, "rules": other, "reduction": reduction}}
+	reduction := shape{fields: map[string]shape{"trace": events, "facts": other}}
+	checks := shape{&quota{"checks", maxResultChecks}, map[string]shape{"trace": events, "rules": other, "mayFollowFrom": other, "reduction": reduction}}
 	finding := map[string]shape{"statements": other, "checks": other, "links": other, "facts": other, "trace": events}
 	cases := shape{quota: &quota{"cases and plays", maxCases}}
 	plays := shape{cases.quota, map[string]shape{"faults": cases, "choices": cases}}

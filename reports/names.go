@@ -2,19 +2,35 @@ package reports
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/fields"
 )
 
 // runNames is what the topics and Client Identifiers of a run begin with: a prefix, and the id of the run.
-type runNames struct{ topicPrefix, idPrefix, id string }
+type runNames struct {
+	topicPrefix, idPrefix, id string
+	// wholeTopics keeps the topics as they are.
+	wholeTopics bool
+}
+
+// namesIn is names for a trace. If a filter has a wildcard in place of the prefix, or a topic has a $ before it,
+// shortened topics would no longer seem to match.
+func (r Result) namesIn(trace []Event) runNames {
+	run := r.names()
+	run.wholeTopics = slices.ContainsFunc(trace, func(e Event) bool {
+		has := func(text string) bool { return strings.Contains(e.Text, text) }
+		return has("+/"+run.id+"/") || has("+/"+fields.Run+"/") || has("$"+run.topicPrefix)
+	})
+	return run
+}
 
 func (r Result) names() runNames {
 	if r.subject().IsClient() { // a client chooses its own names, and they are shown as they are
 		return runNames{}
 	}
-	return runNames{cmp.Or(r.Target.TopicPrefix, "mqttcheck/"), cmp.Or(r.Target.IDPrefix, "mc"), r.Run.ID}
+	return runNames{topicPrefix: cmp.Or(r.Target.TopicPrefix, "mqttcheck/"), idPrefix: cmp.Or(r.Target.IDPrefix, "mc"), id: r.Run.ID}
 }
 
 // withoutRun shortens the names of a run in a text: the topic "mqttcheck/RUN/4-7/a"
@@ -24,9 +40,11 @@ func withoutRun(text string, run runNames) string {
 	if run.id == "" {
 		return text
 	}
-	text = shortened(text, run.topicPrefix+run.id+"/", "-", "t")
+	if !run.wholeTopics {
+		text = shortened(text, run.topicPrefix+run.id+"/", "-", "t")
+		text = strings.ReplaceAll(text, run.topicPrefix+fields.Run+"/t", "t")
+	}
 	text = shortened(text, run.idPrefix+run.id+"x", "x", "c")
-	text = strings.ReplaceAll(text, run.topicPrefix+fields.Run+"/t", "t")
 	return strings.ReplaceAll(text, run.idPrefix+fields.Run, "")
 }
 

@@ -2,6 +2,7 @@ package reports
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -19,12 +20,26 @@ type Reduction struct {
 	Signature string `json:"signature,omitempty"`
 	Control   string `json:"control,omitempty"` // a change to the exchange after which the broker behaves correctly
 	Script    string `json:"script,omitempty"`  // the steps of a .mqr file, without its header
+	// Transport is the scheme of the listener on which the exchange was recorded, such as "ws".
+	Transport string `json:"transport,omitempty"`
+	// Facts say under which conditions the fault shows, such as a race or a transport.
+	Facts []Fact `json:"facts,omitempty"`
 }
 
 func reductionOf(from record.Reduction) *Reduction {
 	to := &Reduction{
 		Obstacle: visibleLines(from.Obstacle), Expected: visibleLines(from.Expected), Observed: visibleLines(from.Observed),
-		Signature: from.Signature, Control: visibleLines(from.Control), Script: from.Script,
+		Signature: from.Signature, Control: visibleLines(from.Control), Script: from.Script, Transport: from.Transport,
+	}
+	if race := from.Race; race.Plays > 0 {
+		note := fmt.Sprintf("The fault depends on timing: it showed in %d of %d replays.", race.Shown, race.Plays)
+		to.Facts = append(to.Facts, Fact{"Race", note})
+		if to.Script != "" {
+			to.Script = "# " + note + "\n" + to.Script
+		}
+	}
+	if from.NotOverTCP {
+		to.Facts = append(to.Facts, Fact{"Plain TCP", "The fault does not show there."})
 	}
 	if len(from.Trace) > 0 {
 		to.Trace = applyMarks(from.Trace, from.Marks)
@@ -128,7 +143,17 @@ func (r Result) apply(red *Reduction, f *Finding) {
 	if red == nil {
 		return
 	}
-	if f.Reduced, f.NotReduced = red.succeeded(), red.Obstacle; !f.Reduced {
+	f.Reduced = red.succeeded()
+	f.NotReduced = red.Obstacle
+	if red.Transport != schemeOf(r.Target.URL) {
+		f.Transport = red.Transport
+	}
+	transport := r.transportOf(*f)
+	if !transport.isPlain() {
+		f.Facts = append(f.Facts, Fact{"Seen over", transport.name()})
+	}
+	f.Facts = append(f.Facts, red.Facts...)
+	if !f.Reduced {
 		return
 	}
 	f.Trace, f.Control = red.Trace, r.inWords(red.Control, red.Trace)
@@ -140,6 +165,9 @@ func (r Result) apply(red *Reduction, f *Finding) {
 	f.Script = scriptHeader + f.title() + "\n"
 	if f.statement() != "" {
 		f.Script += "statement: " + oneLine(f.statement()) + "\n"
+	}
+	if !transport.isPlain() {
+		f.Script += "transport: " + string(transport) + "\n"
 	}
 	f.Script += "\n" + red.Script
 }

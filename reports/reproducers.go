@@ -85,6 +85,9 @@ func (r Result) programs(f Finding) (mqr, py, obstacle string) {
 	if err != nil {
 		return "", "", none + "the script in the result is damaged: " + clip(err.Error(), maxTitle) + "."
 	}
+	if transport := r.transportOf(f); !transport.isPlain() {
+		return f.Script, "", "There is no Python file, because it would use plain TCP and the fault was seen over " + transport.name() + "."
+	}
 	if py, err = python.File(parsed, f.title()); err != nil {
 		return f.Script, "", "There is no Python file: " + clip(err.Error(), maxTitle) + "."
 	}

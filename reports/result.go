@@ -201,6 +201,9 @@ type Check struct {
 	BlockedBy string `json:"blockedBy,omitempty"` // the statement whose violation kept it from a verdict
 	// FollowsFrom is another failed statement whose cause the trace contains. Both are in one finding.
 	FollowsFrom string `json:"followsFrom,omitempty"`
+	// MayFollowFrom are other failed statements whose causes the trace contains too. A finding leads with a check
+	// that has none, if it can.
+	MayFollowFrom []string `json:"mayFollowFrom,omitempty"`
 	// Rules are the grading rules that changed the verdict or its statement, in order.
 	Rules []string `json:"rules,omitempty"`
 	// Confirmation is how a second run came out, where the verdict rests on something

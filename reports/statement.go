@@ -67,7 +67,7 @@ func checkOf(d grade.Decision) Check {
 		ID: d.Check.ID, Name: d.Check.Name, Source: d.Check.Source,
 		Verdict: Verdict(d.Verdict), Subject: d.Statement, Elsewhere: d.Elsewhere,
 		Reason: visibleLines(d.Reason), Expected: visibleLines(d.Expected), Observed: visibleLines(d.Observed),
-		Cause: d.Cause, BlockedBy: d.BlockedBy, FollowsFrom: d.FollowsFrom,
+		Cause: d.Cause, BlockedBy: d.BlockedBy, FollowsFrom: d.FollowsFrom, MayFollowFrom: d.MayFollowFrom,
 		Confirmation: string(d.Confirmation.Result), LateMs: millis(d.Confirmation.After),
 	}
 	if c.Verdict.accuses() {

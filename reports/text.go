@@ -152,6 +152,8 @@ type textReport struct {
 	color bool
 	// verbose adds the time of every event, the bytes of marked packets, all checks, and a link.
 	verbose bool
+
+	explainedVariables bool // a finding has said which variables its command needs
 }
 
 // minWidth is the least width that leaves room beside the labels.

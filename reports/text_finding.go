@@ -2,6 +2,7 @@ package reports
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -58,7 +59,13 @@ func (t *textReport) findingBody(f Finding) {
 	t.field("Hint", sentence(f.Hint))
 	t.field("Known", sentence(f.KnownReason))
 	t.verbatim("Run it", f.command())
+	if names := commandVariable.FindAllString(f.command(), -1); names != nil && !t.explainedVariables {
+		t.explainedVariables = true
+		t.field("Before that", "Set "+strings.Join(names, " and ")+". Reports leave out such values, which may contain credentials.")
+	}
 }
+
+var commandVariable = regexp.MustCompile(`\bMQTTCHECK_[A-Z0-9_]+`)
 
 func (f Finding) command() string { return Visible(clip(f.Command, maxRerun+maxKeyBytes)) }
 

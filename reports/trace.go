@@ -27,37 +27,13 @@ func (e Event) marked() bool {
 // applyMarks returns a copy of the trace with the roles of the marks. What is missing
 // becomes an event of its own after the marked one, or at the end.
 func applyMarks(trace []record.Event, marks []wire.Mark) []Event {
-	roles := map[wire.EventID]Role{}
-	var missing []wire.Mark
-	for _, m := range marks {
-		switch {
-		case m.Role == wire.RoleMissing && !slices.Contains(missing, m):
-			missing = append(missing, m)
-		case m.Role != wire.RoleMissing && m.Event > 0 && roles[m.Event] != RoleViolation:
-			roles[m.Event] = Role(m.Role)
-		}
-	}
-	events := make([]Event, 0, len(trace)+len(missing))
-	ms, previous := 0.0, wire.EventID(0)
-	place := func(due func(wire.Mark) bool) {
-		missing = slices.DeleteFunc(missing, func(m wire.Mark) bool {
-			if due(m) {
-				events = append(events, Event{
-					Ms: ms, Client: m.Client, Dir: "note", Text: m.Text, Role: RoleMissing, Awaited: record.Awaited(m),
-				})
-			}
-			return due(m)
-		})
-	}
-	for _, e := range trace {
-		place(func(m wire.Mark) bool { return m.Event > 0 && (m.Event < e.N || m.Event == previous) })
-		ms, previous = e.Ms, e.N
+	events := make([]Event, 0, len(trace)+1)
+	for _, e := range dissect.Marked(trace, marks) {
 		events = append(events, Event{
-			Ms: e.Ms, Client: e.Client, Node: e.Node, Dir: e.Dir, Type: e.Type, Text: e.Text, Hex: e.Hex, Size: e.Size, Role: roles[e.N],
-			Note: string(e.Note),
+			Ms: e.Ms, Client: e.Client, Node: e.Node, Dir: e.Dir, Type: e.Type, Text: e.Text, Hex: e.Hex, Size: e.Size,
+			Role: Role(e.Role), Note: string(e.Note), Awaited: e.Awaited,
 		})
 	}
-	place(func(wire.Mark) bool { return true })
 	return events
 }
 
@@ -87,4 +63,21 @@ func isPacketType(word string) bool {
 		}
 	}
 	return false
+}
+
+// withTriggers returns a trace in which only the events at some places are marked as triggers, if there are any.
+func withTriggers(trace []Event, places []int) []Event {
+	if len(places) == 0 {
+		return trace
+	}
+	trace = slices.Clone(trace)
+	for i, e := range trace {
+		switch {
+		case slices.Contains(places, i):
+			trace[i].Role = RoleTrigger
+		case e.Role == RoleTrigger:
+			trace[i].Role = ""
+		}
+	}
+	return trace
 }

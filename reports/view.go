@@ -59,7 +59,7 @@ func (r Result) exchange(trace []Event, key, about, observed string, whole bool)
 	if n := len(shown); wait == "" && n < len(trace) && trace[n].Ms-trace[n-1].Ms > pauseMs {
 		wait = duration(trace[n].Ms - trace[n-1].Ms)
 	}
-	v := newView(shown, key, r.names(), about)
+	v := newView(shown, key, r.namesIn(trace), about)
 	v.Subject = r.subject()
 	for i, row := range v.Rows {
 		switch pause := row.Ms - v.Rows[max(i-1, 0)].Ms; {

@@ -43,7 +43,7 @@ func (r Result) violationOf(s *Statement, c *Check) findings.Violation {
 		ByClient: r.subject().IsClient(), Statement: Visible(s.ID), Section: Visible(clip(s.Title, maxKeyBytes)),
 		Check: cmp.Or(c.SeenIn, c.ID), AcrossNodes: strings.HasSuffix(c.ID, "-across-nodes"),
 		Identity: c.identity(), Fails: c.Verdict == Fail, Known: c.Known, FollowsFrom: c.FollowsFrom,
-		Intermittent: c.Confirmation == intermittent, Trace: typedEvents(c.Trace),
+		MayFollowFrom: c.MayFollowFrom, Intermittent: c.Confirmation == intermittent, Trace: typedEvents(c.Trace),
 	}
 	if c.Confirmation == late {
 		v.LateBy = duration(c.LateMs)
@@ -102,6 +102,7 @@ func (r Result) finding(found findings.Finding, members []failedCheck) Finding {
 	}
 	f.Statements = r.withRestatements(f.Statements, members)
 	r.apply(c.Reduction, &f)
+	f.Trace = withTriggers(f.Trace, found.Triggers)
 	for _, line := range found.Further {
 		f.Observed += "\n" + line
 	}

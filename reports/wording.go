@@ -13,7 +13,7 @@ func (r Result) inWords(text string, trace []Event) string {
 	if r.subject().IsClient() { // its checks write finished sentences
 		return text
 	}
-	text = withoutRun(text, r.names())
+	text = withoutRun(text, r.namesIn(trace))
 	text = timeout.ReplaceAllStringFunc(text, func(phrase string) string {
 		verb, wait, _ := strings.Cut(phrase, " within ")
 		d, err := time.ParseDuration(wait)

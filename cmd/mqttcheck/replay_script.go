@@ -52,6 +52,9 @@ func (r *replayer) playScript(ctx context.Context, file scriptrun.File) (result 
 		return result, exitf(exitUsage, "%s: %w", file.Path, fuzzing.ErrNeedsRestart)
 	case file.Script.Framed() && r.to.named && !strings.HasPrefix(r.to.URL, "ws"):
 		return result, exitf(exitUsage, "%s: %w", file.Path, fuzzing.ErrNeedsWebSocket)
+	case file.Transport != "" && r.to.named && !strings.HasPrefix(r.to.URL, file.Transport+"://"):
+		const remedy = "give an address that begins with %[2]s://, or remove the header transport"
+		return result, exitf(exitUsage, "%s: the fault was seen over %s, and may not show over another transport: "+remedy, file.Path, file.Transport)
 	case r.gone:
 		return result, exitf(exitBroker, "an earlier script has stopped the broker: add --start to go on after that")
 	}

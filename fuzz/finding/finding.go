@@ -36,6 +36,8 @@ type File struct {
 	Broker string // on which broker
 	Seed   string // of the campaign, and the number of the conversation
 	Prefix string // with which the topics of the script begin
+	// Transport is the scheme of the only kind of listener on which the fault is known to show, such as "ws".
+	Transport string
 	// Minimised tells how far the script has been made small.
 	Minimised Minimised
 	// Plays is how often a part of the script was played to make it small. It is
@@ -142,7 +144,7 @@ type header struct {
 func (f *File) headers() []header {
 	return []header{
 		{"oracle", &f.Oracle}, {"key", &f.Key}, {"id", &f.ID}, {"statement", &f.Statement}, {"about", &f.About}, {"recurs", &f.Recurs},
-		{"covers", &f.Covers}, {"broker", &f.Broker}, {"seed", &f.Seed}, {"prefix", &f.Prefix},
+		{"covers", &f.Covers}, {"broker", &f.Broker}, {"seed", &f.Seed}, {"prefix", &f.Prefix}, {"transport", &f.Transport},
 	}
 }
 

@@ -24,7 +24,9 @@ func (a *Actor) SendFrames(frames ...wire.WSFrame) { a.c.SendFrames(frames...) }
 
 // Offered tells whether a packet keeps to the broker's profile and to the limits of its CONNACK.
 func (a *Actor) Offered(p wire.Packet) bool {
-	if !a.c.keepsLocal(p) || len(a.c.lacksInContext(p)) > 0 {
+	b := a.c.b
+	has := func(features []Feature) bool { return !b.awaits(features...) && b.Has(b.Version, features...) }
+	if !a.c.keepsLocal(p) || !has(a.c.lacksInContext(p)) {
 		return false
 	}
 	var used []Feature
@@ -36,7 +38,7 @@ func (a *Actor) Offered(p wire.Packet) bool {
 		if !p.CleanStart {
 			used = append(used, Sessions)
 		}
-		return a.c.b.Has(a.c.b.Version, used...) && !a.c.b.refusesKeepAlive(p)
+		return has(used) && !b.refusesKeepAlive(p)
 	case wire.Publish:
 		if p.QoS > a.c.announcedQoS() || p.Properties.Number(wire.TopicAlias, 0) > a.Limit(wire.TopicAliasMaximum, 0) {
 			return false
@@ -46,7 +48,7 @@ func (a *Actor) Offered(p wire.Packet) bool {
 		used = subscribeFeatures(p)
 	}
 	most, limited := a.c.Announced(wire.MaximumPacketSize)
-	return a.c.b.Has(a.c.b.Version, used...) && (!limited || uint64(len(p.Append(nil, a.c.b.Version))) <= uint64(most))
+	return has(used) && (!limited || uint64(len(p.Append(nil, a.c.b.Version))) <= uint64(most))
 }
 
 // Limit returns the number that a property of the CONNACK has, or what its absence stands for.

@@ -18,6 +18,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/base/sockerr"
 	"github.com/mqttcheck/mqttcheck/internal/guard"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/peer"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/profile"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -77,7 +78,7 @@ func (b *Broker) Variant(name string) *Broker {
 	}
 	// Another configuration may have what this one lacks, but fixes nothing that is broken.
 	other.Lacks, other.Features, other.variant = nil, maps.Clone(b.Features), true
-	maps.DeleteFunc(other.Features, func(_ string, s Support) bool { return s.State != Broken })
+	maps.DeleteFunc(other.Features, func(_ string, s Support) bool { return s.State != Broken && s.State != profile.Deferred })
 	return &other
 }
 

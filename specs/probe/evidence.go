@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/transcript"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -141,13 +142,38 @@ func (e evidence) stillOpen(c *Client) proof {
 	answer, answered := e.last(e.now()+1, func(s wire.Step) bool { return s.Kind == wire.StepReceived && s.Conn == c.conn.Index() })
 	if answered && len(p.marks) > 0 && answer.Event > p.marks[0].Event {
 		p.observed += " after the broker has sent " + answer.Packet.GomegaString()
-		p.marks = append(p.marks, wire.Mark{Event: answer.Event, Role: wire.RoleViolation})
+		if !e.isDue(c, answer) {
+			p.marks = append(p.marks, wire.Mark{Event: answer.Event, Role: wire.RoleViolation})
+		}
 		p.served = true
 	}
 	p.marks = append(p.marks, wire.Mark{
 		Event: e.now(), Role: wire.RoleMissing, Client: c.name, Text: "the broker closes the connection", AwaitsClose: true,
 	})
 	return p
+}
+
+// isDue tells whether a packet on a connection that stays open is not wrong in itself: a PINGRESP, or the CONNACK for
+// a valid CONNECT, such as one whose Keep Alive runs out later.
+func (e evidence) isDue(c *Client, answer wire.Step) bool {
+	if answer.Packet.Type != wire.CONNACK {
+		return answer.Packet.Type == wire.PINGRESP
+	}
+	var sent [][]byte
+	for _, s := range e.steps {
+		if s.Kind == wire.StepSent && s.Conn == answer.Conn && s.Event < answer.Event && len(s.Bytes) > 0 {
+			sent = append(sent, s.Bytes)
+		}
+	}
+	if len(sent) != 1 || wire.Type(sent[0][0]>>4) != wire.CONNECT {
+		return false
+	}
+	size, whole := wire.FrameSize(sent[0])
+	if !whole || size != len(sent[0]) {
+		return false
+	}
+	_, legal := transcript.Legal(sent[0], c.b.Version, c.b.TopicRoot())
+	return legal
 }
 
 // latest is the proof by what the check has read last, sentinels and round trips apart.

@@ -87,7 +87,7 @@ func TestAFailureHasValuesAndMarkedEvents(t *testing.T) {
 		},
 		"a connection that stays open": {
 			func(c *Client) any { c.Ping(); return c }, claim{BeClosed(), true, "the server closes", true}, "the server closes",
-			"the connection of sub stays open after the broker has sent PINGRESP", []string{`trigger send PUBLISH "b"`, "violation recv PINGRESP", "missing the broker closes the connection"}, true,
+			"the connection of sub stays open after the broker has sent PINGRESP", []string{`trigger send PUBLISH "b"`, "missing the broker closes the connection"}, true,
 		},
 	} {
 		b := begin(t, wire.V311, echoing)

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/mqttcheck/mqttcheck/internal/verdict/profile"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -33,11 +34,12 @@ func (c *Client) gate(p wire.Packet) {
 	}
 }
 
-// lacksInContext returns the missing features that a packet uses because of what the clients
+// lacksInContext returns the missing or unmeasured features that a packet uses because of what the clients
 // have sent before.
 func (c *Client) lacksInContext(p wire.Packet) (lacks []Feature) {
 	need := func(f Feature, used func() bool) {
-		if !c.b.Has(c.b.Version, f) && used() {
+		deferred := c.b.Features[f.Key(c.b.Version)].State == profile.Deferred
+		if (deferred || !c.b.Has(c.b.Version, f)) && used() {
 			lacks = append(lacks, f)
 		}
 	}

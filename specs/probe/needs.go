@@ -6,6 +6,7 @@ import (
 	"github.com/onsi/ginkgo/v2"
 
 	"github.com/mqttcheck/mqttcheck/internal/base/words"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/profile"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -117,10 +118,26 @@ func Blocked(key, format string, args ...any) {
 // the violation in a trace of its own.
 func (b *Broker) support(f Feature) Support {
 	s := b.Features[f.Key(b.Version)]
+	if b.awaits(f) {
+		ginkgo.Fail("inconclusive: a feature is not measured yet", inSpec(0))
+	}
 	if s.State == Broken && s.Statement == subject() {
 		return Support{State: Unknown}
 	}
 	return s
+}
+
+// awaits tells whether the run has yet to measure one of the features, and then asks it to.
+func (b *Broker) awaits(features ...Feature) (asked bool) {
+	for _, f := range features {
+		if b.Features[f.Key(b.Version)].State == profile.Deferred {
+			o := record.Outcome{Verdict: record.Inconclusive, Cause: profile.AwaitsFeature + string(f)}
+			o.Reason = "the run ended before it had measured " + f.Title()
+			addOutcome(outcomeOf(o))
+			asked = true
+		}
+	}
+	return asked
 }
 
 // missing tells whether a feature is absent or broken.

@@ -28,17 +28,20 @@ type broker struct {
 // broker, also after an error.
 func (p plan) connect(ctx context.Context, show *progress) (b *broker, err error) {
 	say := func(format string, args ...any) { show.Say("%s", message.OneLine(fmt.Sprintf(format, args...))) }
-	b = &broker{Investigator: incident.Investigator{Target: p.target, Say: say}}
+	b = &broker{Investigator: incident.Investigator{Target: p.target, Say: say, Status: show.Status}}
+	b.OnlyFeatures = p.neededFeatures()
 	if p.Origin.Embedded {
 		b.Target.Also = nil // its listeners are known to be right
 	}
 	if p.Start != "" {
+		show.Status("starting the broker")
 		if b.process, err = p.start(ctx, p.hooks(), b.Target, show); err != nil {
 			return b, fmt.Errorf("cannot start the broker: %s", preflight.Redact(b.Target, message.Of(err)))
 		}
 	}
 	b.Broker = preflight.Supervisor(b.Target, supervisor.ProcessOf(b.process))
 	b.Broker.Hook = p.Restart
+	show.Status("measuring the profile")
 	b.Profile, err = b.Measure(ctx, p.selection.Versions)
 	return b, err
 }

@@ -114,7 +114,7 @@ func TestAHangInTheProfileIsBlamedOnNoCheck(t *testing.T) {
 	inVirtualTime(t, func(t testing.TB) {
 		url, _ := screened(t, hangsOnAWill)
 
-		result, _ := judge(t, runner.Config{URL: url, Select: []string{harmless}})
+		result, _ := judge(t, runner.Config{URL: url, Select: []string{"v311/3.12.4"}})
 
 		if f := result.Findings; result.ExitCode() != 3 || len(f) != 1 || !strings.Contains(f[0].Title, "profile") || f[0].Command != "" {
 			t.Errorf("exit %d, with %+v", result.ExitCode(), f)

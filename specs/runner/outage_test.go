@@ -109,7 +109,7 @@ func TestADeathInTheProfileIsReportedAlthoughTheBrokerIsBack(t *testing.T) {
 			return ok && connect.Will != nil
 		})
 
-		result, recorded := recordedRun(t, runner.Config{URL: url, Select: []string{harmless}})
+		result, recorded := recordedRun(t, runner.Config{URL: url, Select: []string{"v311/3.12.4"}})
 
 		if result.ExitCode() != 3 || len(result.Findings) != 1 || len(recorded.Outages) != 1 || verdictOf(result, harmless) != reports.Pass {
 			t.Errorf("exit %d, outages %+v, findings %+v", result.ExitCode(), recorded.Outages, result.Findings)

@@ -3,6 +3,8 @@ package runner
 import (
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/base/layout"
 )
@@ -31,4 +33,19 @@ func TestProgress(t *testing.T) {
 	if quiet := shown(true, true); quiet != "mqttcheck: a warning\n" {
 		t.Errorf("quiet: %q", quiet)
 	}
+}
+
+func TestALogIsNeverSilentForLong(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var out strings.Builder
+		p := newProgress(&out, false)
+		stop := p.keepAlive()
+		p.Status("reducing failures: %d of %d done", 1, 2)
+		time.Sleep(time.Minute)
+		stop()
+
+		if n := strings.Count(out.String(), "reducing failures: 1 of 2 done\n"); n != 5 {
+			t.Errorf("%d lines in a minute: %q", n, out.String())
+		}
+	})
 }

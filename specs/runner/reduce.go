@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/engine/incident"
 	"github.com/mqttcheck/mqttcheck/internal/engine/reduce"
 	"github.com/mqttcheck/mqttcheck/internal/engine/scheduler"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/evidence"
@@ -26,13 +28,14 @@ func (p plan) newReducer(ctx context.Context, b *broker, o *scheduler.Options, s
 	}
 	options := reduce.Options{
 		Target: o.Target, Evidence: evidence.Of(&o.Target), Avoid: b.Hazards.Avoid(), Idle: b.Idle,
-		References: reduce.ReferencesOf(&p), Disturbs: p.disturbs, Say: show.Say,
+		References: reduce.ReferencesOf(&p), Disturbs: p.disturbs, Say: show.Say, Status: show.Status,
 	}
 	if b.CanRestart() {
 		options.Revive = b.Revive
 	}
 	reducer := reduce.New(ctx, options)
 	o.Claim = reducer.Yield
+	o.Reserve = func() time.Duration { return reducer.Reserve(b.DeathSites()) }
 	return reducer
 }
 
@@ -48,15 +51,26 @@ func (p plan) disturbs(id string) bool {
 func finishReducing(
 	ctx context.Context, reducer *reduce.Reducer, b *broker, o scheduler.Options, out scheduler.Outcome, info *reports.RunInfo,
 ) {
-	end := reduce.End{Disturbed: b.Frail(), Crowded: out.Crowded, Avoid: b.Hazards.Avoid(), Permits: o.Target.Permits}
-	if out.Stopped != "" && out.Stopped != scheduler.StopFailFast {
-		end.Obstacle = errors.New("the run ended early")
+	end := reduce.End{FirstIncident: b.FirstIncident(), Crowded: out.Crowded, Avoid: b.Hazards.Avoid(), Permits: o.Target.Permits}
+	switch stillServes := []string{"", scheduler.StopFailFast, scheduler.StopTimeUp}; {
+	case ctx.Err() != nil:
+		end.Obstacle = context.Cause(ctx)
+	case b.CanRestart() && out.Stopped != incident.StopGone && out.Stopped != incident.StopNoRestart:
+		if out.Stopped != "" {
+			b.Revive(ctx)
+		}
+	case !slices.Contains(stillServes, out.Stopped):
+		end.Obstacle = errors.New(out.Stopped)
 	}
 	run := record.In(info)
 	run.Reductions = reducer.Finish(reports.Build(*info, nil), end)
 	run.Leftovers = append(run.Leftovers, reducer.Close()...)
 	if len(run.Reductions) > 0 && end.Obstacle == nil {
 		b.AfterReduction(ctx)
+	}
+	if ctx.Err() != nil && scheduler.StopOf(ctx) == scheduler.StopInterrupted {
+		info.Interrupted = true
+		info.PartialReason = scheduler.StopInterrupted
 	}
 	b.addOutages(info)
 }

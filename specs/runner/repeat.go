@@ -57,6 +57,7 @@ func (p plan) repeatForBaselines(ctx context.Context, run *record.Run, took time
 			break
 		}
 		show.Tell("replaying the cases that differ from the baseline: %d in round %d", len(ids), round)
+		show.Status("replaying the cases that differ from the baseline")
 		add(ids, false)
 	}
 }

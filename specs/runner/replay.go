@@ -48,6 +48,7 @@ func (r *brokerReplays) replay(ctx context.Context, ids []string, recording bool
 	}
 	o := r.options
 	o.Interim = nil
+	o.Reserve = nil
 	o.FailFast = false
 	evidence.Set(&o.Target, nil)
 	if recording {

@@ -19,7 +19,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/mqttcheck/mqttcheck/internal/engine/control"
 	"github.com/mqttcheck/mqttcheck/internal/engine/incident"
 	"github.com/mqttcheck/mqttcheck/internal/engine/manners"
 	"github.com/mqttcheck/mqttcheck/internal/engine/preflight"
@@ -77,6 +76,7 @@ func Run(ctx context.Context, c Config) (reports.Result, error) {
 
 // run takes the broker from its start to its stop. After a failed preflight it returns a result with the error.
 func (p plan) run(ctx context.Context, started time.Time, show *progress) (reports.Result, error) {
+	defer show.keepAlive()()
 	b, err := p.connect(ctx, show)
 	defer b.stop()
 	switch {
@@ -102,27 +102,12 @@ func (p plan) run(ctx context.Context, started time.Time, show *progress) (repor
 	prepared, stopVariants := p.prepare(ctx, b.Offered, show)
 	defer stopVariants()
 
-	o := scheduler.Options{
-		Target: b.Apply(prepared), Procs: p.Procs, Seed: p.Seed, Shuffle: p.Shuffle,
-		Deadline: started.Add(p.maxTime()), FailFast: p.FailFast,
-		Investigator: &b.Investigator, Abort: p.Abort, Progress: show, LateDeaths: p.lateDeaths,
-	}
-	watched, err := limit(ctx, &o)
+	pass, err := p.runChecks(ctx, b, prepared, checks, started, show)
 	if err != nil {
 		return reports.Result{}, err
 	}
-	trips := control.Calibrate(ctx, watched)
-	replays := brokerReplays{plan: p, broker: b, options: o, checks: checks, trips: trips, unmeasured: b.Target, show: show}
-	b.Target = o.Target
-	b.Idle = trips.Idle
-	b.watch(ctx, trips)
 	defer b.Broker.StopWatching()
-	reducer := p.newReducer(ctx, b, &o, show)
-	o.Interim = p.follower(b.Profile, reducer, show)
-	show.begin(len(checks))
-	began := time.Now()
-	out := scheduler.Run(ctx, o, checks)
-	show.finish()
+	out, replays, reducer := pass.Outcome, pass.replays, pass.reducer
 	out.Record.Trials = selectedTrials(b.Trials, checks)
 	out.Record.Leftovers = append(out.Record.Leftovers, b.Leftovers...)
 	planCases(&out.Record, p.profileCases(b.Profile), checks)
@@ -131,7 +116,7 @@ func (p plan) run(ctx context.Context, started time.Time, show *progress) (repor
 			reducer.Yield()
 		}
 		replays.options.Batches = out.Batches
-		p.repeatForBaselines(ctx, &out.Record, time.Since(began), replays.replay, show)
+		p.repeatForBaselines(ctx, &out.Record, pass.took, replays.replay, show)
 	}
 
 	info := p.info(b.Profile)
@@ -145,7 +130,7 @@ func (p plan) run(ctx context.Context, started time.Time, show *progress) (repor
 	*record.In(&info) = out.Record
 	b.addOutages(&info)
 	if reducer != nil {
-		finishReducing(ctx, reducer, b, o, out, &info)
+		finishReducing(ctx, reducer, b, replays.options, out, &info)
 		info.Duration = time.Since(started)
 	}
 	record.Publish(ctx, *record.In(&info))

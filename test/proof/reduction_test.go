@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -90,6 +91,33 @@ func TestAReductionKeepsToPrefixesAndLimits(t *testing.T) {
 	for _, path := range files {
 		if text, err := os.ReadFile(path); err != nil || bytes.Contains(text, []byte(password)) || bytes.Contains(text, []byte("alice9")) {
 			t.Errorf("%s has the login: %v", filepath.Base(path), err)
+		}
+	}
+}
+
+// Each broker differs from the reference broker in a further respect than the one that the check is about.
+func TestAScriptAssertsItsOwnRule(t *testing.T) {
+	for _, tc := range []struct {
+		check     string
+		broker    broker
+		assertion string
+	}{
+		{
+			"v5/3.1.2/keep-alive-silent-client",
+			broker{defects: []string{"keep-alive-ignored"}, policies: map[string]string{"maximum-qos": "1"}}, " must close",
+		},
+		{"v5/3.3.4/subscription-id-at-qos/qos1", broker{defects: []string{"identifier-not-at-qos-1", "dup-always"}}, "without=subscription-identifier"},
+	} {
+		tc.broker.reduces = true
+		failures := failedFindings(tc.broker.judge(t, runner.Config{Select: []string{tc.check}}))
+		failures = slices.DeleteFunc(failures, func(f reports.Finding) bool { return strings.HasPrefix(f.ID, "dup-") })
+		if len(failures) != 1 {
+			t.Fatalf("%s has %d failures besides that of DUP", tc.check, len(failures))
+		}
+		f := failures[0]
+		lines := strings.Split(strings.TrimSpace(f.Script), "\n")
+		if !strings.Contains(lines[len(lines)-1], tc.assertion) || playOn(t, scriptOf(t, f), nil, tc.broker.policies) != passes {
+			t.Errorf("%s: want %q at the end of\n%s", f.Title, tc.assertion, f.Script)
 		}
 	}
 }

@@ -3,6 +3,7 @@ package incident
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/mqttcheck/mqttcheck/reports"
 )
@@ -25,16 +26,21 @@ func (r *Recovery) Hunt(ctx context.Context) {
 	}
 }
 
+// longestBisection is the time after which a bisection makes do with the suspects that are left.
+const longestBisection = 90 * time.Second
+
 // bisect halves the suspects of a death by running them again, each time on a fresh broker.
 func (r *Recovery) bisect(ctx context.Context, in *incident) {
 	r.Say("running %d checks again to find the one that the broker dies of", len(in.suspects))
 	r.revive(ctx)
-	for left := in.suspects; len(left) > 0 && r.run.Ended() == ""; {
+	deadline := time.Now().Add(longestBisection)
+	for left := in.suspects; len(left) > 0 && r.run.Ended() == "" && time.Now().Before(deadline); {
 		half := left[:(len(left)+1)/2]
 		if i := slices.IndexFunc(left, Suspect.killsLate); i >= 0 {
 			left = slices.Concat(left[i:i+1], left[:i], left[i+1:]) // the likeliest is worth a run of its own
 			half = left[:1]
 		}
+		r.status("searching for the cause of a death: %d suspects left", len(left))
 		fatal := r.kills(ctx, in, half)
 		if !fatal {
 			left = left[len(half):]

@@ -27,10 +27,14 @@ const (
 type Investigator struct {
 	Broker *supervisor.Broker
 	Target probe.Target
+	// OnlyFeatures is that of preflight.Observer.
+	OnlyFeatures []probe.Feature
 	// Idle is how long a control round trip takes on the idle broker.
 	Idle time.Duration
 	// Say passes on a remark for the user.
 	Say func(format string, args ...any)
+	// Status, if set, says what a long search is doing.
+	Status func(format string, args ...any)
 	// Hazards is what is known about input that crashes the broker.
 	Hazards hazard.Learner
 	Log
@@ -42,6 +46,12 @@ type Investigator struct {
 
 // CanRestart tells whether the run may restart the broker.
 func (v *Investigator) CanRestart() bool { return v.Broker.CanRestart() && !v.Target.Rules.Safe }
+
+func (v *Investigator) status(format string, args ...any) {
+	if v.Status != nil {
+		v.Status(format, args...)
+	}
+}
 
 // Patience is how long a control round trip may take on a broker that is slow for a moment, or under load.
 func (v *Investigator) Patience() time.Duration { return 5*max(v.Target.Timeout, time.Second) + v.Idle }

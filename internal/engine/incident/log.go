@@ -17,6 +17,7 @@ import (
 type Log struct {
 	outages   []record.Outage
 	incidents []*incident
+	first     time.Time
 }
 
 // incident is a broker that died, stalled or stopped routing.
@@ -99,6 +100,9 @@ func (l *Log) open(fault *supervisor.Fault, running []Suspect) *incident {
 	in := newIncident(fault, running)
 	l.outages = append(l.outages, record.Outage{Kind: string(in.Kind), Observed: fault.Seen, Checks: ids(running)})
 	l.incidents = append(l.incidents, in)
+	if l.first.IsZero() {
+		l.first = in.at
+	}
 	return in
 }
 
@@ -176,13 +180,32 @@ func (l *Log) Incidents() (list []reports.Incident) {
 }
 
 // Frail tells whether there has been an incident since the profile.
-func (l *Log) Frail() bool {
-	return slices.ContainsFunc(l.incidents, func(in *incident) bool { return in.Phase != reports.Profiling })
-}
+func (l *Log) Frail() bool { return !l.first.IsZero() }
+
+// FirstIncident returns the time of the first incident since the profile, or zero.
+func (l *Log) FirstIncident() time.Time { return l.first }
 
 // Died tells whether the broker has died at any time.
 func (l *Log) Died() bool {
 	return slices.ContainsFunc(l.incidents, func(in *incident) bool { return in.Kind == reports.Died })
+}
+
+// DeathSites counts the different deaths of the broker.
+func (l *Log) DeathSites() int {
+	sites := map[string]bool{}
+	for _, in := range l.incidents {
+		if in.Kind == reports.Died {
+			sites[in.Site+in.input] = true
+		}
+	}
+	return len(sites)
+}
+
+// isExplained tells whether an earlier crash in the same place of the broker's code has its culprit.
+func (l *Log) isExplained(in *incident) bool {
+	return in.located && slices.ContainsFunc(l.incidents, func(old *incident) bool {
+		return old.resembles(in) && len(record.In(&old.Incident).Attempts) > 0
+	})
 }
 
 // Gone tells whether an incident has left the broker dead or stalled.

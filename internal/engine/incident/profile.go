@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/base/waitlock"
 	"github.com/mqttcheck/mqttcheck/internal/engine/control"
@@ -21,12 +22,13 @@ import (
 // is restarted, Measure measures again, one trial at a time.
 func (v *Investigator) Measure(ctx context.Context, versions []string) (p preflight.Profile, err error) {
 	defer v.Broker.StopWatching()
+	defer func(first time.Time) { v.first = first }(v.first) // the incidents of the profile do not count
 	var trials *trialLog
 	var fault *supervisor.Fault
 	ask := func() error {
 		trials = &trialLog{v: v}
 		ended := func(t preflight.Trial) string { return trials.add(ctx, t) }
-		p, err = preflight.Observe(ctx, v.Target, versions, preflight.Observer{Ended: ended})
+		p, err = preflight.Observe(ctx, v.Target, versions, preflight.Observer{Ended: ended, OnlyFeatures: v.OnlyFeatures})
 		v.Broker.Control = control.Connecting(v.Target, p.Offered).RoundTrip
 		fault = v.lookAlone(ctx)
 		if fault == nil && trials.fault != nil && trials.fault.Certain {
@@ -40,7 +42,7 @@ func (v *Investigator) Measure(ctx context.Context, versions []string) (p prefli
 		}
 		if trials.fault != nil || v.interruptions > 0 { // trials were left out, or may have met a restart
 			v.Broker.StopWatching()
-			p, err = preflight.Run(ctx, v.Target, versions)
+			p, err = preflight.Observe(ctx, v.Target, versions, preflight.Observer{OnlyFeatures: v.OnlyFeatures})
 		}
 		return err
 	}
@@ -58,7 +60,7 @@ func (v *Investigator) Measure(ctx context.Context, versions []string) (p prefli
 	if first.Restarted {
 		v.Say("measuring the profile again, one trial at a time")
 		ended := func(t preflight.Trial) string { return v.afterSingleTrial(ctx, t, first) }
-		p, err = preflight.Observe(ctx, v.Target, versions, preflight.Observer{Ended: ended, Singly: true})
+		p, err = preflight.Observe(ctx, v.Target, versions, preflight.Observer{Ended: ended, Singly: true, OnlyFeatures: v.OnlyFeatures})
 	}
 	if err != nil && ctx.Err() == nil { // the diagnosis of the preflight assumes a broker that runs
 		err = errors.New(describe(v.incidents[len(v.incidents)-1]))

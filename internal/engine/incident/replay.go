@@ -28,6 +28,8 @@ const (
 	mostFruitless = 2
 	// mostCulprits is how many scenarios of a family may crash the broker before all of it is left out.
 	mostCulprits = 8
+	// searchTimeouts bounds the search for the culprit of one incident, in timeouts.
+	searchTimeouts = 10
 	// fallTime lets the broker process the last close of a replay.
 	fallTime = 10 * time.Millisecond
 )
@@ -74,7 +76,11 @@ func (r *Recovery) replayAll(ctx context.Context, in *incident, o *Outage) (foun
 		return false
 	}
 	defer r.revive(ctx)
-	k, proof := r.firstFatal(ctx, list)
+	most := searchTimeouts * r.Target.Timeout
+	if r.isExplained(in) { // a further culprit only helps to leave out similar input, which the list has first
+		most = r.Target.Timeout / 2
+	}
+	k, proof := r.firstFatal(ctx, list, time.Now().Add(most))
 	if proof == nil {
 		r.fruitless[kind]++
 		return false
@@ -90,12 +96,17 @@ func (r *Recovery) replayAll(ctx context.Context, in *incident, o *Outage) (foun
 }
 
 // firstFatal returns the first candidate after which the broker fails, if a fresh broker fails after it too.
-func (r *Recovery) firstFatal(ctx context.Context, list []candidate) (candidate, *relapse) {
+// No further candidate is tried after the deadline.
+func (r *Recovery) firstFatal(ctx context.Context, list []candidate, deadline time.Time) (candidate, *relapse) {
 	proof := r.prove(ctx, list[0])
 	if proof != nil {
 		return list[0], proof
 	}
-	for _, k := range list[1:] {
+	for i, k := range list[1:] {
+		if time.Now().After(deadline) {
+			break
+		}
+		r.status("searching for the cause of the outage: %d of %d exchanges replayed", i+1, len(list))
 		hint := r.replay(ctx, k, false)
 		if hint == nil {
 			continue

@@ -12,6 +12,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/base/waitlock"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/protocol"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/evidence"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/profile"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/checkid"
@@ -144,6 +145,9 @@ func (s *survey) note(change func()) {
 func (s *survey) decide(e experiment, v wire.Version) probe.Support {
 	if why, announced := s.announcedAbsent(e.feature, v); announced {
 		return absent("%s", why)
+	}
+	if s.profile.observer.defers(e.feature) {
+		return probe.Support{State: profile.Deferred}
 	}
 	var delivers bool
 	s.note(func() { delivers = s.delivers[v] })
@@ -288,7 +292,7 @@ func (o Profile) Report(versions []string) []reports.Feature {
 	var list []reports.Feature
 	for _, v := range versions {
 		for _, e := range slices.Concat(roundTrips, experiments) {
-			if s, measured := o.Features[e.feature.Key(protocol.Of(v).Wire)]; measured {
+			if s, measured := o.Features[e.feature.Key(protocol.Of(v).Wire)]; measured && s.State != profile.Deferred {
 				list = append(list, reports.Feature{Version: v, Name: string(e.feature), State: string(s.State), Detail: s.Seen, Statement: s.Statement})
 			}
 		}

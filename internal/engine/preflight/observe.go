@@ -2,6 +2,7 @@ package preflight
 
 import (
 	"context"
+	"slices"
 
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/protocol"
 	"github.com/mqttcheck/mqttcheck/specs/checkid"
@@ -16,6 +17,8 @@ type Observer struct {
 	Ended func(Trial) (harm string)
 	// Singly runs the trials, and the calls of Ended, one at a time.
 	Singly bool
+	// OnlyFeatures, unless it is nil, defers the trials of all other features that not every check relies on.
+	OnlyFeatures []probe.Feature
 }
 
 // Trial is a step of the preflight that has ended.
@@ -26,6 +29,15 @@ type Trial struct {
 	Worked     bool
 	TurnedAway bool // the broker rejected a client
 	ShutOut    bool // the broker accepted no client, although no other trial was running
+}
+
+// essential are the features that checks use without asking for them.
+var essential = []probe.Feature{
+	qos0, probe.QoS1, probe.QoS2, probe.OwnMessages, probe.OneCopy, probe.SeveralSubscriptions, probe.JoinedPackets,
+}
+
+func (o Observer) defers(f probe.Feature) bool {
+	return o.OnlyFeatures != nil && !slices.Contains(o.OnlyFeatures, f) && !slices.Contains(essential, f)
 }
 
 func (o Observer) ended(v wire.Version, name string, t Trial) (harm string) {

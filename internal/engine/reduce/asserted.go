@@ -31,27 +31,36 @@ func (j *job) reduceAsserted(source script.Script) (record.Reduction, error) {
 	quick := func(s script.Script) (script.Script, bool) {
 		healthy := j.meanwhile(func() bool { return j.referencesPass(within(s, script.Never, j.briefWait()), true) })
 		p := j.play(within(s, script.Must, j.briefWait()), replay.Options{})
-		return s, healthy() && j.fair(p) && failsLastStep(p)
+		return withoutBarriers(s), healthy() && j.showsAsserted(p)
 	}
-	forms := variants(source, j.broker.Target)
-	first := slices.Index(inParallel(j, forms, func(s script.Script) bool { _, shows := quick(s); return shows }), true)
-	if first < 0 {
+	first, shows := firstShowing(j, j.variants(source), quick)
+	if !shows {
 		return record.Reduction{}, errNoRecurrence
 	}
-	stages, _ := j.shrink(forms[first], shrink.Oracle{
-		Shows: quick,
+	stages, _ := j.shrink(first, shrink.Oracle{
+		Shows: func(s script.Script) (script.Script, bool) { return quick(j.ordered(s)) },
 		Keeps: func(st script.Step) bool { return st.Op == assertion.Op || j.isTrigger(st) },
 		// A close that the reference broker makes is due whatever else is left out.
 		Careful: assertion.Op != script.Must || assertion.Want.Type != fields.Close,
 	})
 	for _, s := range slices.CompactFunc([]script.Script{stages[len(stages)-1], stages[0]}, sameScript) {
+		s = j.ordered(s)
 		healthy := j.meanwhile(func() bool { return j.referencesPass(s, false) })
-		if p := j.play(s, replay.Options{}); healthy() && j.fair(p) && failsLastStep(p) {
-			return j.reduction(p, j.marksOf(p), true), nil
+		plays := inEachPhase(j, func() *replay.Played { return j.play(s, replay.Options{}) })
+		showing := slices.DeleteFunc(slices.Clone(plays), func(p *replay.Played) bool { return !j.showsAsserted(p) })
+		if healthy() && len(showing) > 0 {
+			red := j.reduction(showing[0], j.marksOf(showing[0]), true)
+			if strings.Contains(j.outcome.Expected, j.o.Target.RunID) {
+				red.Expected = j.shown(showing[0], j.inNamesOf(s, j.outcome.Expected))
+			}
+			red.Race = raceOf(len(showing), len(plays))
+			return red, nil
 		}
 	}
 	return record.Reduction{}, errNoRecurrence
 }
+
+func (j *job) showsAsserted(p *replay.Played) bool { return j.fair(p) && failsLastStep(p) }
 
 // withAssertion returns the script of the check's history, with an assertion for the marks of that history.
 func (j *job) withAssertion(source script.Script) (script.Script, bool) {
@@ -70,11 +79,11 @@ func (j *job) withAssertion(source script.Script) (script.Script, bool) {
 	}
 	f := fault{
 		script: forms[best], marks: j.outcome.Marks, triggers: triggersOf(j.history, j.outcome.Marks), references: references,
-		broker: observe(j.history, strings.NewReplacer(j.broker.Target.RunID, runStandIn), taken),
-		counts: j.outcome.Cause == record.PacketFormat,
+		broker:  observe(j.history, strings.NewReplacer(j.broker.Target.RunID, runStandIn), taken),
+		aspects: j.claim.Aspects,
 	}
 	assertion, found := f.assertion()
-	return append(withGrants(forms[best], f), assertion), found
+	return j.withDeadline(append(withGrants(forms[best], f), assertion)), found
 }
 
 // acknowledgedBy returns the packet of the broker that an acknowledgement in a history answers.
@@ -132,7 +141,7 @@ func (j *job) marksOf(p *replay.Played) (marks []wire.Mark) {
 			gap.Text = "the broker closes the connection"
 			gap.AwaitsClose = true
 		} else if i := slices.IndexFunc(j.outcome.Marks, func(m wire.Mark) bool { return m.Role == wire.RoleMissing }); i >= 0 {
-			gap.Text = j.outcome.Marks[i].Text
+			gap.Text = j.inNamesOf(p.Script, j.outcome.Marks[i].Text)
 			gap.Awaited = j.outcome.Marks[i].Awaited
 			gap.AwaitsClose = j.outcome.Marks[i].AwaitsClose
 		} else {

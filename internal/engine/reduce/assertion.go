@@ -8,12 +8,13 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/fields"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/findings"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
-// An assertion lets a script tell by itself whether the fault shows. The judge or a check has decided that
-// the marked behaviour is wrong. The reference brokers only help to put that into a pattern: a candidate
-// counts if the broker fails it and every reference broker passes it.
+// An assertion lets a script tell by itself whether the fault shows. The violated rule says in which respect the
+// marked behaviour is wrong, and only that is asserted. A candidate counts if the broker fails it and every
+// reference broker passes it. That the broker differs from the reference brokers in another respect is no fault.
 
 // fault is a violation in one play of a script, beside plays of that script on the reference brokers.
 type fault struct {
@@ -22,8 +23,7 @@ type fault struct {
 	triggers   [][]byte // the marked packets of the clients
 	broker     observed
 	references []observed // first the one with the default policies
-	// counts tells that the rule is about a packet as such or about their number, and not about one message.
-	counts bool
+	aspects    []string   // as in findings.Claim
 }
 
 // assertion returns the step that the broker fails at the end of the script.
@@ -37,9 +37,9 @@ func (f fault) assertion() (script.Step, bool) {
 		switch {
 		case !f.played(conn):
 		case m.Role == wire.RoleMissing:
-			missing = append(missing, candidates(conn, script.Must, f.missing(conn, m.Awaited))...)
+			missing = append(missing, candidates(conn, script.Must, f.missing(conn, m))...)
 		case m.Role != wire.RoleViolation || !found:
-		case index >= 0 && f.broker[conn].packets[index].Type == wire.PINGRESP && !f.counts:
+		case index >= 0 && f.broker[conn].packets[index].Type == wire.PINGRESP && slices.Equal(f.aspects, []string{findings.Presence}):
 			// It only shows that the connection is open. A broker may answer some packets before it closes.
 			missing = append(missing, candidate{conn, script.Must, fields.Pattern{Type: fields.Close}})
 		case index >= 0 && grants(f.broker[conn].packets[index]):
@@ -116,16 +116,16 @@ func upTo(want fields.Pattern, r *received, index int) fields.Pattern {
 	return want
 }
 
-// missing returns the candidates for a packet that the broker has not sent: what the reference broker has
-// sent instead, the marked messages first.
-func (f fault) missing(conn int, awaited wire.Type) []fields.Pattern {
-	healthy := f.references[0][conn]
-	marked, others := []fields.Pattern{{Type: fields.Close}}, []fields.Pattern(nil)
-	if awaited != 0 && awaited != wire.DISCONNECT {
-		marked = nil
+// missing returns the candidates for a packet or close that the broker has left out, as the reference broker has
+// sent it. If the marks name a message, no other message counts.
+func (f fault) missing(conn int, gap wire.Mark) []fields.Pattern {
+	if gap.AwaitsClose {
+		return []fields.Pattern{{Type: fields.Close}}
 	}
+	healthy, awaited := f.references[0][conn], gap.Awaited
+	var marked, others []fields.Pattern
 	for i, p := range healthy.packets {
-		if healthy.arrivals[i].taken || p.Type == wire.DISCONNECT && awaited != wire.DISCONNECT {
+		if healthy.arrivals[i].taken {
 			continue
 		}
 		plain := identity(p)
@@ -137,13 +137,16 @@ func (f fault) missing(conn int, awaited wire.Type) []fields.Pattern {
 			}
 		}
 		carries := func(raw []byte) bool { return p.Payload() != "" && bytes.Contains(raw, []byte(p.Payload())) }
-		if p.Type == wire.PUBLISH && slices.ContainsFunc(f.triggers, carries) {
+		if p.Type == wire.PUBLISH && awaited == wire.PUBLISH && slices.ContainsFunc(f.triggers, carries) {
 			marked = append(marked, patterns...)
-		} else if awaited == 0 || p.Type == awaited {
+		} else if p.Type == awaited {
 			others = append(others, patterns...)
 		}
 	}
-	return append(marked, others...)
+	if marked != nil {
+		return marked
+	}
+	return others
 }
 
 func only(l fields.List, name string) fields.List {
@@ -151,44 +154,72 @@ func only(l fields.List, name string) fields.List {
 }
 
 // unwanted returns the candidates for a packet that the broker should not have sent so. An index of -1 is a close.
-func (f fault) unwanted(conn, index int) []fields.Pattern {
+func (f fault) unwanted(conn, index int) (patterns []fields.Pattern) {
 	if index < 0 {
 		return f.orTooEarly(conn, fields.Pattern{Type: fields.Close})
 	}
 	r := f.broker[conn]
 	p := r.packets[index]
-	if r.arrivals[index].malformed {
-		return []fields.Pattern{{Type: p.Type, Fields: only(p.Fields, "bytes")}}
+	for _, aspect := range f.aspects {
+		switch aspect {
+		case findings.Presence:
+			patterns = append(patterns, f.orTooEarly(conn, upTo(surplus(p), r, index))...)
+		case findings.Count:
+			patterns = append(patterns, upTo(fields.Pattern{Type: p.Type}, r, index))
+		case findings.Order:
+			for _, earlier := range slices.Backward(r.packets[:index]) {
+				if late := identity(p); earlier.Payload() != "" {
+					late.After = earlier.Payload()
+					patterns = append(patterns, late)
+				}
+			}
+		default:
+			patterns = append(patterns, f.wrongField(conn, p, aspect)...)
+		}
 	}
-	same := identity(p)
-	surplus := same
-	if p.Type != wire.PUBLISH && p.Fields.Has("code") && len(p.Fields.Values("code")) <= mostCodes {
-		surplus.Fields = slices.Concat(same.Fields, only(p.Fields, "code")) // a refusal may be correct
+	return patterns
+}
+
+// surplus returns the pattern for a packet that was not due.
+func surplus(p fields.Packet) fields.Pattern {
+	want := identity(p)
+	if len(p.Fields.Values("code")) <= mostCodes { // a refusal may be correct
+		want.Fields = slices.Concat(want.Fields, only(p.Fields, "code"))
 	}
 	if p.Fields.Get("retain") == "1" { // a slow broker may forward the message to a later subscription, with RETAIN 0
-		surplus.Fields = slices.Concat(same.Fields, only(p.Fields, "retain"))
+		want.Fields = slices.Concat(want.Fields, only(p.Fields, "retain"))
 	}
-	patterns := f.wrongFields(conn, p, same)
-	if count := upTo(fields.Pattern{Type: p.Type}, r, index); f.counts && count.Times > 1 {
-		patterns = append(patterns, count)
-	}
-	if f.counts {
-		sized := fields.Pattern{Type: p.Type, Fields: only(p.Fields, "size")}
-		patterns = append(patterns, f.ifUnanswered(conn, same, sized)...)
-		for _, field := range p.Fields { // a packet rule may be about a field that is incidental otherwise
-			if field == (fields.Field{Name: "id", Value: "0"}) || field.Name == "topic-alias" && !f.allowsAlias(conn, field) {
-				patterns = append(patterns, fields.Pattern{Type: p.Type, Fields: only(p.Fields, field.Name)})
-			}
+	return want
+}
+
+// wrongField returns the candidate for a packet in which a field has a wrong value or is missing, if there is one.
+func (f fault) wrongField(conn int, p fields.Packet, name string) []fields.Pattern {
+	want, value := identity(p), only(p.Fields, name)
+	switch name {
+	case findings.Encoding, "size", "flags": // the value is wrong in any packet of the type
+		return []fields.Pattern{{Type: p.Type, Fields: value}}
+	case "id", "topic-alias": // the broker may choose any valid value
+		if len(value) == 0 || f.isValidChoice(conn, value[0]) {
+			return nil
 		}
+		return []fields.Pattern{{Type: p.Type, Fields: value}}
 	}
-	patterns = append(patterns, upTo(surplus, r, index))
-	for _, earlier := range slices.Backward(r.packets[:index]) {
-		if late := same; earlier.Payload() != "" {
-			late.After = earlier.Payload()
-			patterns = append(patterns, late)
-		}
+	if name == "topic" && p.Fields.Get(name) == "" { // no Topic Alias of the connection resolves it
+		return []fields.Pattern{{Type: p.Type, Fields: fields.List{{Name: name}}}}
 	}
-	return append(patterns, f.orTooEarly(conn, upTo(surplus, r, index))...)
+	healthy := f.references[0][conn]
+	counterparts := healthy.available(want)
+	switch {
+	case len(counterparts) == 0:
+		return nil
+	case len(value) > 0:
+		want.Fields = slices.Concat(want.Fields, value)
+	case healthy.packets[counterparts[0]].Fields.Has(name):
+		want.Without = []string{name}
+	default:
+		return nil
+	}
+	return []fields.Pattern{want}
 }
 
 const mostCodes = 8
@@ -213,20 +244,11 @@ func (f fault) connect(conn int) fields.List {
 	return nil
 }
 
-// allowsAlias tells whether a Topic Alias is within the range that the client of a connection has allowed.
-func (f fault) allowsAlias(conn int, alias fields.Field) bool {
-	n, _ := strconv.Atoi(alias.Value)
+// isValidChoice tells whether a Packet Identifier or Topic Alias is within the range that a connection allows.
+func (f fault) isValidChoice(conn int, choice fields.Field) bool {
+	n, _ := strconv.Atoi(choice.Value)
 	most, _ := strconv.Atoi(f.connect(conn).Get("topic-alias-maximum"))
-	return 1 <= n && n <= most
-}
-
-// ifUnanswered returns a candidate only for a client that has set a Maximum Packet Size and gets no such packet
-// from the reference broker.
-func (f fault) ifUnanswered(conn int, same, want fields.Pattern) []fields.Pattern {
-	if !f.connect(conn).Has("maximum-packet-size") || len(same.Find(f.references[0][conn].packets)) > 0 {
-		return nil
-	}
-	return []fields.Pattern{want}
+	return n >= 1 && (choice.Name == "id" || n <= most)
 }
 
 // orTooEarly returns a candidate, and the same for half of the time after which the reference broker meets it.
@@ -236,46 +258,4 @@ func (f fault) orTooEarly(conn int, want fields.Pattern) []fields.Pattern {
 		early.Within = (a.after / 2).Truncate(100 * time.Millisecond)
 	}
 	return []fields.Pattern{want, early}
-}
-
-// incidental are the fields that differ between conforming brokers, or follow from other fields.
-var incidental = []string{"id", "size", "bytes", "topic-alias", "reason-string"}
-
-// wrongFields returns the candidates in which a packet has values that no reference broker gives it. Those of
-// the fixed and variable header go first: brokers differ in their properties.
-func (f fault) wrongFields(conn int, p fields.Packet, same fields.Pattern) (patterns []fields.Pattern) {
-	var counterparts []fields.Packet
-	for _, o := range f.references {
-		for _, i := range o[conn].available(same) {
-			counterparts = append(counterparts, o[conn].packets[i])
-		}
-	}
-	if len(counterparts) == 0 {
-		return nil
-	}
-	header, properties := same, same
-	var names []string
-	for _, field := range slices.Concat(p.Fields, counterparts[0].Fields) {
-		equal := func(other fields.Packet) bool {
-			return slices.Equal(other.Fields.Values(field.Name), p.Fields.Values(field.Name))
-		}
-		telling := !slices.Contains(incidental, field.Name) && (field.Name != "flags" || p.Type != wire.PUBLISH)
-		if slices.Contains(names, field.Name) || !telling || slices.ContainsFunc(counterparts, equal) {
-			continue
-		}
-		names = append(names, field.Name)
-		want := &header
-		if field.IsProperty() {
-			want = &properties
-		}
-		if want.Fields = slices.Concat(want.Fields, only(p.Fields, field.Name)); !p.Fields.Has(field.Name) {
-			want.Without = append(slices.Clone(want.Without), field.Name)
-		}
-	}
-	for _, want := range []fields.Pattern{header, properties} {
-		if len(want.Fields)+len(want.Without) > len(same.Fields) {
-			patterns = append(patterns, want)
-		}
-	}
-	return patterns
 }

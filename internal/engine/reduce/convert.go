@@ -45,6 +45,7 @@ type conn struct {
 	spoke    bool
 	left     bool // it has sent DISCONNECT, after which the broker need not be the one to close
 	over     bool
+	sendsRaw bool // it has sent raw bytes, so the player no longer knows which messages are acknowledged
 	held     peer.Held
 	payloads map[uint16]string // of its deliveries
 }
@@ -190,7 +191,9 @@ func (c *converter) sent(on *conn, s wire.Step) error {
 		return err
 	}
 	st := script.Step{Op: script.Send, Bytes: bytes.ReplaceAll(raw, []byte(c.target.RunID), []byte(runStandIn))}
-	if kind, list, named := fields.Decode(st.Bytes, on.version); named {
+	kind, list, named := fields.Decode(st.Bytes, on.version)
+	on.sendsRaw = on.sendsRaw || !named
+	if !on.sendsRaw {
 		packet, _ := wire.Parse(raw[0], wire.Body(raw), on.version)
 		if ack, is := packet.(wire.Ack); is && on.held.Has(ack) {
 			on.held = slices.DeleteFunc(on.held, func(due wire.Ack) bool { return due.Type == ack.Type && due.ID == ack.ID })

@@ -17,21 +17,17 @@ var errNoHook = errors.New("a crash is repeated only if mqttcheck can restart th
 
 // reduceCrash reduces an exchange that kills the broker. Each play that shows the fault costs a restart.
 func (j *job) reduceCrash(source script.Script) (record.Reduction, error) {
-	shows := func(s script.Script) (script.Script, bool) {
+	try := func(s script.Script) (script.Script, bool) {
 		p, crashed := j.playFatal(s, j.settle()+4*j.o.Idle)
-		return normalised(without(s, unmet(p))), crashed
+		return normalised(withoutBarriers(without(s, unmet(p)))), crashed
 	}
-	var stages []script.Script
-	for _, s := range variants(source, j.broker.Target) {
-		if first, crashed := shows(s); crashed {
-			stages, _ = j.shrink(first, shrink.Oracle{Shows: shows})
-			break
-		}
-	}
-	if stages == nil {
+	j.o.Revive(j.ctx) // another reduction may have killed the broker
+	first, crashed := firstShowing(j, j.withShortPauses(j.variants(source)), try)
+	if !crashed {
 		return record.Reduction{}, errNoRecurrence
 	}
-	s := stages[len(stages)-1]
+	stages, _ := j.shrink(first, shrink.Oracle{Shows: func(s script.Script) (script.Script, bool) { return try(j.ordered(s)) }})
+	s := j.ordered(stages[len(stages)-1])
 	if len(j.references()) > 0 {
 		s = without(s, unmet(j.onReferences(s)...))
 	}

@@ -17,13 +17,16 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/engine/replay"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/fields"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/evidence"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/findings"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
 // Why a failure is not reduced, beside the errors of convert.
 var (
 	errTooLong      = errors.New("the exchange is too long")
+	errInterrupted  = errors.New("the run was interrupted")
 	errNoHistory    = errors.New("the failure does not come from one exchange")
 	errNoRecurrence = errors.New("the failure did not recur when its exchange was replayed alone")
 	errNotJudged    = errors.New("only the check itself can see this failure")
@@ -34,10 +37,15 @@ var (
 type job struct {
 	*Reducer
 	lead
-	ctx     context.Context
-	abandon context.CancelCauseFunc
-	done    chan struct{}
-	result  record.Reduction
+	claim findings.Claim
+	// shrinking ends when the job has to make do with the smallest script so far.
+	shrinking context.Context
+	ctx       context.Context
+	abandon   context.CancelCauseFunc
+	done      chan struct{}
+	result    record.Reduction
+
+	transport string // the scheme of the listener that the check has used
 
 	broker  replay.Broker
 	history wire.History
@@ -46,6 +54,10 @@ type job struct {
 	waited time.Duration
 	// longestWait bounds the wait for a missing packet, and quiet is the wait for one that nothing announces.
 	longestWait, quiet time.Duration
+
+	roots topicRoots // of the most readable variant
+	// needsRace tells that the fault does not show if barriers order the clients.
+	needsRace bool
 
 	// alone tells that the exchange can disturb others or be disturbed by them. Its plays take turns.
 	alone                      bool
@@ -65,7 +77,13 @@ func (j *job) run() {
 	if j.ctx.Err() != nil {
 		red, err = record.Reduction{}, context.Cause(j.ctx)
 	}
-	if red.Check, red.Statement = j.check, j.statement; err != nil {
+	if errors.Is(err, context.Canceled) {
+		err = errInterrupted
+	}
+	red.Check = j.check
+	red.Statement = j.statement
+	red.Transport = cmp.Or(red.Transport, j.transport)
+	if err != nil {
 		red.Obstacle = err.Error()
 	}
 	j.result = red
@@ -112,7 +130,13 @@ func (j *job) shrink(s script.Script, o shrink.Oracle) ([]script.Script, []shrin
 		j.survive(func() { tidy, shown = shows(s) })
 		return tidy, shown
 	}
-	return shrink.Exchange(j.ctx, s, o)
+	ctx, cancel := context.WithCancel(j.ctx)
+	defer cancel()
+	defer context.AfterFunc(j.shrinking, cancel)()
+	if j.shrinking.Err() != nil {
+		cancel()
+	}
+	return shrink.Exchange(ctx, s, o)
 }
 
 func (j *job) reduce() (record.Reduction, error) {
@@ -121,6 +145,7 @@ func (j *job) reduce() (record.Reduction, error) {
 	if !found && !j.crash || len(c.Conns) == 0 {
 		return record.Reduction{}, errNoHistory
 	}
+	j.transport = schemeOf(c.Conns[0].URL)
 	if c.TooLong {
 		return record.Reduction{}, errTooLong
 	}
@@ -139,7 +164,26 @@ func (j *job) reduce() (record.Reduction, error) {
 	defer j.turns.admit(j.ctx, j.alone)()
 	t := j.broker.Target
 	j.waited = waitedIn(j.history, j.outcome.Marks)
-	j.longestWait, j.quiet = j.waited+3*t.Timeout+t.ResumeDelay, 2*j.settle()
+	j.longestWait = j.waited + 3*t.Timeout + t.ResumeDelay
+
+	// A program speaks only plain TCP, so it needs a fault that shows there.
+	plain := plainListener(j.o.Target)
+	triesPlain := j.transport != plainTCP && plain != ""
+	if triesPlain {
+		if red, err := j.reduceOn(plain, source); err == nil {
+			return red, nil
+		}
+	}
+	red, err := j.reduceOn(t.URL, source)
+	red.NotOverTCP = triesPlain && err == nil
+	return red, err
+}
+
+// reduceOn reduces the script of the history on one listener of the broker.
+func (j *job) reduceOn(url string, source script.Script) (record.Reduction, error) {
+	j.broker.Target.URL = url
+	j.quiet = 2 * j.settle()
+	j.needsRace = false
 	if j.crash {
 		return j.reduceCrash(source)
 	}
@@ -147,6 +191,23 @@ func (j *job) reduce() (record.Reduction, error) {
 		return j.reduceJudged(first)
 	}
 	return j.reduceAsserted(source)
+}
+
+const plainTCP = "mqtt"
+
+func schemeOf(url string) string {
+	scheme, _, _ := strings.Cut(url, "://")
+	return scheme
+}
+
+// plainListener returns the address of a listener without TLS and WebSocket, or "".
+func plainListener(t probe.Target) string {
+	for _, url := range append([]string{t.URL}, t.Also...) {
+		if schemeOf(url) == plainTCP {
+			return url
+		}
+	}
+	return ""
 }
 
 // violationIn returns the violation of a case that the result shows for the lead.
@@ -193,7 +254,7 @@ func triggersOf(h wire.History, marks []wire.Mark) (packets [][]byte) {
 
 // reduction returns the record of a final play. Its trace ends with the last mark.
 func (j *job) reduction(p *replay.Played, marks []wire.Mark, withScript bool) record.Reduction {
-	red := record.Reduction{Marks: slices.Clone(marks)}
+	red := record.Reduction{Marks: slices.Clone(marks), Transport: schemeOf(j.broker.Target.URL)}
 	var last wire.EventID
 	for i, m := range marks {
 		red.Marks[i].Text, last = j.shown(p, m.Text), max(last, m.Event)

@@ -1,8 +1,6 @@
 package reduce
 
 import (
-	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -27,10 +25,14 @@ type sighting struct {
 	all       []record.Outcome
 	violation record.Outcome
 	shows     bool
+	took      time.Duration // its pauses, and the wait at its end
 }
 
-// look plays a script on the broker. A quick play is lenient, and waits only briefly for a missing packet.
-func (j *job) look(s script.Script, wanted goal, quick bool) sighting {
+// look plays a script on the broker. A play with a limit is quick: it is lenient, waits only briefly for a missing
+// packet, and for a timer only until the whole play has lasted that long.
+func (j *job) look(s script.Script, wanted goal, limit time.Duration) sighting {
+	quick := limit > 0
+	var lingered time.Duration
 	patience := j.broker.Target.Timeout
 	foresees := func(p *replay.Played, more time.Duration) bool {
 		return slices.ContainsFunc(p.Foreseen(patience, more), func(v judge.Violation) bool { return wanted(assess.Outcome(v)) })
@@ -41,12 +43,15 @@ func (j *job) look(s script.Script, wanted goal, quick bool) sighting {
 		if quick {
 			patience = brief
 		}
-		return !foresees(p, 0) && (since < brief || since < j.longestWait && foresees(p, j.longestWait))
+		lingered = since
+		hasTime := since < j.longestWait && (!quick || s.Duration()+since < limit)
+		return !foresees(p, 0) && (since < brief || hasTime && foresees(p, j.longestWait))
 	}
 	if quick {
 		o.Lenient = j.settle() + 4*j.o.Idle
 	}
 	seen := sighting{Played: j.play(s, j.throttled(o))}
+	seen.took = s.Duration() + lingered
 	if j.fair(seen.Played) {
 		seen.all = slices.DeleteFunc(seen.Violations(patience), func(v record.Outcome) bool { return v.Verdict != record.Fail })
 		if i := slices.IndexFunc(seen.all, wanted); i >= 0 {
@@ -122,7 +127,7 @@ func (s sighting) tidy() script.Script {
 			void = append(void, w.Step)
 		}
 	}
-	return normalised(without(s.Script, void))
+	return normalised(withoutBarriers(without(s.Script, void)))
 }
 
 func without(s script.Script, places []int) (rest script.Script) {
@@ -136,57 +141,46 @@ func without(s script.Script, places []int) (rest script.Script) {
 
 // firstSighting replays the check's own exchange. It tells whether the judge sees the check's violation in it.
 func (j *job) firstSighting(source script.Script) (sighting, bool) {
-	o := j.outcome
-	role := func(v record.Outcome) wire.Role { return v.Marks[len(v.Marks)-1].Role }
-	sameRule := func(v record.Outcome) bool {
-		return v.Cause == cmp.Or(o.Symptom, o.Cause) && (v.Cause != record.PacketFormat || v.Statement == o.Statement)
-	}
-	// The judge has not named the rule for an assertion that did not wait as long as the judge does.
-	unnamed := o.Symptom == "" && !o.General
-	possible := func(v record.Outcome) bool { return sameRule(v) || unnamed && role(v) == role(o) }
-	plays := inParallel(j, variants(source, j.broker.Target), func(s script.Script) sighting { return j.look(s, possible, true) })
-	if shows := func(s sighting) bool { return s.shows }; !unnamed && !slices.ContainsFunc(plays, shows) {
-		readable := variants(source, j.broker.Target)[0]
-		plays = j.inEachPhase(func() sighting { return j.look(readable, possible, true) })
-	}
-	for _, seen := range plays {
-		i := slices.IndexFunc(seen.all, sameRule)
-		if i < 0 && unnamed {
-			i = slices.IndexFunc(seen.all, func(v record.Outcome) bool {
-				return v.Statement == j.statement || v.Broad == j.statement || role(v) == role(o) && j.sharesTrigger(seen.Played, v)
-			})
+	look := func(s script.Script) (sighting, bool) {
+		seen := j.look(s, j.mayBeOwn, j.longestWait+s.Duration())
+		i := slices.IndexFunc(seen.all, func(v record.Outcome) bool { return j.isOwn(seen.Played, v) })
+		seen.shows = i >= 0
+		if seen.shows {
+			seen.violation = seen.all[i]
 		}
-		if i >= 0 {
-			seen.violation, seen.shows = seen.all[i], true
-			return seen, true
-		}
+		return seen, seen.shows
 	}
-	return sighting{}, false
+	forms := j.variants(source)
+	first, shows := firstShowing(j, j.withShortPauses(forms), look)
+	// The judge demands nothing after an invalid packet, so only a scenario itself sees that one was accepted.
+	judgeHasSeenIt := j.outcome.Symptom != "" || j.byJudge() && first.Played != nil && invalidClients(first.Played) == 0
+	if shows || !judgeHasSeenIt {
+		return first, shows
+	}
+	return firstThatShows(inEachPhase(j, func() sighting {
+		seen, _ := look(j.ordered(forms[0]))
+		return seen
+	}))
 }
 
-// sharesTrigger tells whether a violation in a play has a trigger that the check has marked too.
-func (j *job) sharesTrigger(p *replay.Played, v record.Outcome) bool {
-	for at, event := range sentEvents(p) {
-		if j.isTrigger(p.Script[at]) && slices.Contains(v.Marks, wire.Mark{Event: event, Role: wire.RoleTrigger}) {
-			return true
-		}
-	}
-	return false
+func firstThatShows(plays []sighting) (sighting, bool) {
+	i := slices.IndexFunc(plays, func(s sighting) bool { return s.shows })
+	return plays[max(0, i)], i >= 0
 }
 
 // receiveMaximum is the statement on the number of messages in flight.
 const receiveMaximum = "v5/MQTT-3.3.4-9"
 
-// reduceJudged reduces an exchange with the judge as the oracle. The statement and the cause stay those of
+// reduceJudged reduces an exchange with the judge as the oracle. The statement and the identity stay those of
 // the first replay, and no client may become invalid.
 func (j *job) reduceJudged(first sighting) (record.Reduction, error) {
 	same := func(v record.Outcome) bool {
-		return v.Statement == first.violation.Statement && v.Cause == first.violation.Cause
+		return v.Statement == first.violation.Statement && v.Identity == first.violation.Identity
 	}
 	invalid := invalidClients(first.Played)
 	var plays memo[sighting]
 	look := func(s script.Script) sighting {
-		seen := j.look(s, same, true)
+		seen := j.look(j.ordered(s), same, first.took+j.second())
 		seen.shows = seen.shows && invalidClients(seen.Played) <= invalid
 		if earlier, _ := plays.get(s); !earlier.shows {
 			plays.put(s, seen)
@@ -210,8 +204,7 @@ func (j *job) reduceJudged(first sighting) (record.Reduction, error) {
 		}
 		seen, played := plays.get(s)
 		if !played || !seen.shows {
-			again := j.inEachPhase(func() sighting { return look(s) })
-			seen = again[max(0, slices.IndexFunc(again, func(s sighting) bool { return s.shows }))]
+			seen, _ = firstThatShows(inEachPhase(j, func() sighting { return look(s) }))
 		}
 		red, assertion, confirmed := j.confirm(seen, same, look)
 		if !confirmed {
@@ -234,14 +227,16 @@ func (j *job) confirm(seen sighting, same goal, look func(script.Script) sightin
 	if portable, references := j.portable(seen, look); references != nil {
 		f := fault{
 			script: portable.Script, marks: portable.violation.Marks, triggers: triggersOf(portable.Trace.History(), portable.violation.Marks),
-			broker: observePlay(portable.Played), references: references, counts: portable.violation.Cause == record.PacketFormat,
+			broker: observePlay(portable.Played), references: references,
+			aspects: exactClaim(portable.Played, portable.violation).Aspects,
 		}
 		if st, found := f.assertion(); found {
-			s, assertion = append(withGrants(portable.Script, f), st), &st
+			s = j.withDeadline(append(withGrants(portable.Script, f), st))
+			assertion = &s[len(s)-1]
 		}
 	}
 	healthy := j.meanwhile(func() bool { return assertion != nil && j.referencesPass(s, false) })
-	finals := j.inEachPhase(func() sighting { return j.look(s, same, false) })
+	finals := inEachPhase(j, func() sighting { return j.look(s, same, 0) })
 	plays := len(finals)
 	if finals = slices.DeleteFunc(finals, func(s sighting) bool { return !s.shows }); len(finals) == 0 {
 		return record.Reduction{}, nil, false
@@ -255,22 +250,9 @@ func (j *job) confirm(seen sighting, same goal, look func(script.Script) sightin
 	if assertion != nil { // a fault may strike another packet than the one that the script asserts
 		finals = slices.DeleteFunc(finals, func(s sighting) bool { return !failsLastStep(s.Played) })
 	}
-	if len(finals) < plays {
-		note := fmt.Sprintf("The fault depends on timing: it showed in %d of %d replays.", len(finals), plays)
-		if red.Observed += "\n" + note; red.Script != "" {
-			red.Script = "# " + note + "\n" + red.Script
-		}
-	}
+	red.Race = raceOf(len(finals), plays)
 	red.Signature = signature(final.violation.Cause, seen.Script)
 	return red, assertion, true
-}
-
-// inEachPhase makes three plays that begin in different parts of a second, since some brokers count whole seconds.
-func (j *job) inEachPhase(look func() sighting) []sighting {
-	return inParallel(j, []time.Duration{0, 1, 2}, func(nth time.Duration) sighting {
-		time.Sleep(nth * cmp.Or(j.broker.Target.Second, time.Second) / 3)
-		return look()
-	})
 }
 
 // control describes the first change of a script after which the missing packet arrives, or returns "".

@@ -25,9 +25,8 @@ type received struct {
 type arrival struct {
 	event wire.EventID
 	// after is the time since the clients' last packet or close before it, apart from acknowledgements.
-	after     time.Duration
-	taken     bool // by a wait of the script
-	malformed bool
+	after time.Duration
+	taken bool // by a wait of the script
 }
 
 // observe reads a history. names turns the names in it into those of the script, and taken has the packets
@@ -50,9 +49,8 @@ func observe(h wire.History, names *strings.Replacer, taken []wire.EventID) (o o
 				o[s.Conn].closed = &a
 			}
 		case wire.StepReceived:
-			p, version := fields.Received(s.Packet), h.Conns[s.Conn].Version
+			p := fields.Received(s.Packet)
 			p.Fields = p.Fields.Mapped(func(f fields.Field) string { return names.Replace(f.Value) })
-			a.malformed = s.Packet.Err != nil || len(s.Packet.Packet.Append(nil, version)) != len(s.Packet.Raw)
 			o[s.Conn].packets, o[s.Conn].arrivals = append(o[s.Conn].packets, p), append(o[s.Conn].arrivals, a)
 		}
 	}

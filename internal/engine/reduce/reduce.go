@@ -2,6 +2,7 @@
 // broker. It replays the failing check's history as a script, leaves out steps and fields while the judge
 // sees the same violation, and ends the script with an assertion. It changes no verdict.
 //
+// A reduction keeps the identity of the violation, and asserts only what the title of its finding claims.
 // One of three oracles decides whether an edit has kept the fault:
 //
 //   - The judge, if it or a packet rule sees the violation. All edits are allowed that leave the clients valid.
@@ -15,7 +16,7 @@
 //
 // Reductions run beside the checks until those need the broker to themselves, and go on after the last check.
 // An exchange with a root wildcard or a fixed name waits until nothing else runs. The number of plays is bounded,
-// and a reduction that is unfinished three minutes after the last check is given up.
+// and so is the time after the last check. When that time gets short, the smallest exchange so far is confirmed.
 package reduce
 
 import (
@@ -30,8 +31,8 @@ import (
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
 	"github.com/mqttcheck/mqttcheck/internal/engine/replay"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/hazard"
-	"github.com/mqttcheck/mqttcheck/internal/permit"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/evidence"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/findings"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/reports"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -54,6 +55,8 @@ type Options struct {
 	// Revive restarts the broker if it has stopped serving, and tells whether it had. It is nil without a restart hook.
 	Revive func(context.Context) bool
 	Say    func(format string, args ...any)
+	// Status says what the reducer is doing after the last check. It may be called concurrently.
+	Status func(format string, args ...any)
 }
 
 // Reducer reduces the failures of one run. Its methods are for one goroutine.
@@ -62,12 +65,16 @@ type Reducer struct {
 	ctx  context.Context
 	stop context.CancelCauseFunc
 	jobs map[lead]*job
-	all  sync.WaitGroup
+	// unhurried ends when the jobs have to stop shrinking.
+	unhurried context.Context
+	hurry     context.CancelFunc
+	all       sync.WaitGroup
 
 	references     func() []replay.Broker
 	stopReferences func()
 
-	turns *turns
+	turns   *turns
+	yielded time.Time // when the plays beside the checks ended
 
 	mu        sync.Mutex
 	leftovers []record.Leftover
@@ -79,10 +86,17 @@ type lead struct {
 	crash                   bool
 }
 
+// claimed is a lead with the claim of its violation.
+type claimed struct {
+	lead
+	claim findings.Claim
+}
+
 // New returns a Reducer that has begun nothing. Call Close when the run is over.
 func New(ctx context.Context, o Options) *Reducer {
 	r := &Reducer{o: o, jobs: map[lead]*job{}, stopReferences: func() {}, turns: newTurns(o.Avoid)}
 	r.ctx, r.stop = context.WithCancelCause(ctx)
+	r.unhurried, r.hurry = context.WithCancel(context.Background())
 	r.references = once(r.startReferences)
 	if o.Target.Permits != nil { // the checks need all permits
 		r.Yield()
@@ -97,12 +111,17 @@ func (r *Reducer) Follow(result reports.Result) {
 	wanted := map[lead]bool{}
 	for _, f := range newFailures(result, reports.Violation) {
 		for _, l := range leadsOf(result, f) {
-			wanted[l] = true
-			if j := r.job(l); !j.ended() || j.result.Script != "" {
+			wanted[l.lead] = true
+			if j := r.job(l, r.unhurried); !j.ended() || j.result.Script != "" {
 				break
 			}
 		}
 	}
+	r.abandonJobs(wanted)
+}
+
+// abandonJobs gives up the unfinished jobs that are not wanted.
+func (r *Reducer) abandonJobs(wanted map[lead]bool) {
 	for l, j := range r.jobs {
 		if !wanted[l] && !j.ended() {
 			j.abandon(errSuperseded)
@@ -114,91 +133,20 @@ func (r *Reducer) Follow(result reports.Result) {
 // Yield returns when no play uses the broker. None does so again before Finish.
 func (r *Reducer) Yield() {
 	r.turns.yield()
+	if r.yielded.IsZero() {
+		r.yielded = time.Now()
+	}
 }
-
-// End is what the checks have shown about the broker.
-type End struct {
-	// Obstacle, if set, is why the broker cannot be used any more.
-	Obstacle error
-	// Disturbed tells that the broker has stopped serving at some time, which may have misled a reduction.
-	Disturbed bool
-	// Crowded tells that the broker has room for few connections.
-	Crowded bool
-	Avoid   hazard.Avoid
-	// Permits are the limits on connections, or nil.
-	Permits *permit.Pool
-}
-
-// longestFinish bounds the time after the last check, unless the user has limited the connections.
-const longestFinish = 3 * time.Minute
 
 var (
 	errTimeUp   = errors.New("the time for reducing failures was up")
 	errNoPermit = errors.New("the limits on connections leave no room for it")
 )
 
-// Finish reduces the failures of the final result.
-func (r *Reducer) Finish(result reports.Result, end End) (list []record.Reduction) {
-	r.Yield()
-	for l, j := range r.jobs {
-		if end.Disturbed && !j.ended() {
-			j.abandon(errSuperseded)
-			delete(r.jobs, l)
-		}
-	}
-	if end.Obstacle != nil {
-		r.stop(end.Obstacle)
-	} else if err := r.turns.resume(r.ctx, end); err != nil {
-		r.stop(err)
-	}
-	if end.Permits == nil {
-		timer := time.AfterFunc(longestFinish, func() { r.stop(errTimeUp) })
-		defer timer.Stop()
-	}
-	r.Follow(result)
-	var starting sync.Mutex
-	list = concurrently(newFailures(result, reports.Violation), func(f reports.Finding) record.Reduction {
-		return best(leadsOf(result, f), func(l lead) record.Reduction {
-			starting.Lock()
-			j := r.job(l)
-			starting.Unlock()
-			<-j.done
-			return j.result
-		})
-	})
-	for _, f := range newFailures(result, string(reports.Died)) {
-		list = append(list, r.reduceDeath(f))
-	}
-	return slices.DeleteFunc(list, func(red record.Reduction) bool { return red.Check == "" })
-}
-
-// best returns the first reduction of a finding's leads that has a script, or else the first that has an exchange.
-func best(leads []lead, reduce func(lead) record.Reduction) (found record.Reduction) {
-	for _, l := range leads {
-		red := reduce(l)
-		if red.Script != "" {
-			return red
-		}
-		if found.Check == "" || found.Obstacle != "" && red.Obstacle == "" {
-			found = red
-		}
-	}
-	return found
-}
-
-func (r *Reducer) reduceDeath(f reports.Finding) record.Reduction {
-	l := lead{check: f.Checks[0], crash: true}
-	if r.o.Revive == nil {
-		return record.Reduction{Check: l.check, Obstacle: errNoHook.Error()}
-	}
-	j := r.job(l)
-	<-j.done
-	return j.result
-}
-
 // Close ends all reductions, and returns what their clean-up could not remove from the broker.
 func (r *Reducer) Close() []record.Leftover {
 	r.stop(context.Canceled)
+	r.hurry()
 	r.all.Wait()
 	r.stopReferences()
 	return r.leftovers
@@ -215,8 +163,12 @@ func newFailures(result reports.Result, kind string) []reports.Finding {
 const mostLeads = 3
 
 // leadsOf returns the first check of a finding, and further ones that fail in the same way.
-func leadsOf(result reports.Result, f reports.Finding) (leads []lead) {
-	failed := map[string]lead{}
+func leadsOf(result reports.Result, f reports.Finding) (leads []claimed) {
+	type failure struct {
+		lead
+		result reports.Check
+	}
+	failed := map[string]failure{}
 	for _, key := range slices.Backward(f.Statements) {
 		i := slices.IndexFunc(result.Statements, func(s reports.Statement) bool { return s.ID == key })
 		if i < 0 {
@@ -224,7 +176,7 @@ func leadsOf(result reports.Result, f reports.Finding) (leads []lead) {
 		}
 		for _, c := range result.Statements[i].Checks {
 			if id := cmp.Or(c.SeenIn, c.ID); c.Verdict == reports.Fail && !c.Elsewhere && !c.Known {
-				failed[id] = lead{check: id, statement: key, cause: c.Cause}
+				failed[id] = failure{lead{check: id, statement: key, cause: c.Cause}, c}
 			}
 		}
 	}
@@ -232,20 +184,20 @@ func leadsOf(result reports.Result, f reports.Finding) (leads []lead) {
 		l, fails := failed[id]
 		alike := len(leads) == 0 || l.statement == leads[0].statement || l.cause == leads[0].cause
 		if fails && alike && len(leads) < mostLeads {
-			leads = append(leads, l)
+			leads = append(leads, claimed{l.lead, claimOfCheck(l.statement, l.result)})
 		}
 	}
 	return leads
 }
 
 // job returns the job of a lead, which it starts if there is none.
-func (r *Reducer) job(l lead) *job {
-	if j := r.jobs[l]; j != nil {
+func (r *Reducer) job(l claimed, shrinking context.Context) *job {
+	if j := r.jobs[l.lead]; j != nil {
 		return j
 	}
-	j := &job{Reducer: r, lead: l, done: make(chan struct{})}
+	j := &job{Reducer: r, lead: l.lead, claim: l.claim, shrinking: shrinking, done: make(chan struct{})}
 	j.ctx, j.abandon = context.WithCancelCause(r.ctx)
-	r.jobs[l] = j
+	r.jobs[l.lead] = j
 	r.all.Go(j.run)
 	return j
 }
@@ -280,7 +232,8 @@ func (j *job) play(s script.Script, o replay.Options) *replay.Played {
 		j.mu.Lock()
 		j.leftovers = append(j.leftovers, p.Leftovers...)
 		j.mu.Unlock()
-		if leave(); !yielded {
+		leave()
+		if !yielded {
 			return p
 		}
 	}

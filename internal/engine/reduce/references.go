@@ -58,6 +58,7 @@ func (r *Reducer) startReferences() (brokers []replay.Broker) {
 
 // prefetch begins to play a script on the reference brokers, in case it is the last of its reduction.
 func (j *job) prefetch(s script.Script) {
+	s = j.ordered(s)
 	if !j.alone {
 		j.background.Go(func() { j.survive(func() { j.onReferences(s) }) })
 	}
@@ -65,8 +66,12 @@ func (j *job) prefetch(s script.Script) {
 
 // onReferences plays a script leniently on each reference broker, until it owes no more packets.
 func (j *job) onReferences(s script.Script) []*replay.Played {
+	quiet := j.quiet
+	if j.longestTimer(s) > 0 { // the judge does not foresee all that a timer brings
+		quiet = max(quiet, neverWait+j.settle())
+	}
 	owes := func(p *replay.Played, since time.Duration) bool {
-		return since < j.quiet || since < j.longestWait && len(p.Foreseen(j.settle(), j.longestWait)) > 0
+		return since < quiet || since < j.longestWait && len(p.Foreseen(j.settle(), j.longestWait)) > 0
 	}
 	return j.healthy.getOr(s, once(func() []*replay.Played {
 		prompt := j.references()[:max(0, len(j.references())-1)]
@@ -106,6 +111,10 @@ func (j *job) portableForms(s script.Script) []script.Script {
 		paused[at] = script.Step{Op: script.Pause, Pause: j.settle()}
 	}
 	paused = slices.CompactFunc(paused, func(a, b script.Step) bool { return a.Op == script.Pause && a.Equal(b) })
+	const mostPauses = 8 // more would make each play slow
+	if len(void) > mostPauses {
+		paused = nil
+	}
 	forms := []script.Script{s, forAnyMessage(s), without(s, void), paused}
 	return slices.DeleteFunc(forms, func(s script.Script) bool { return s == nil })
 }
@@ -182,12 +191,24 @@ func (j *job) referencesPass(s script.Script, quick bool) bool {
 	} else if quick {
 		all = all[:1]
 	}
-	plays := j.playOn(all, within(within(s, script.Must, mustWait), script.Never, neverWait), replay.Options{})
-	if j.ctx.Err() != nil {
-		return false
-	}
+	s = within(within(s, script.Must, mustWait), script.Never, neverWait)
+	withMargins := j.meanwhile(func() bool { return quick || j.passesWithMargins(all[0], s) })
+	plays := j.playOn(all, s, replay.Options{})
 	_, failed := plays[0].Log.Failed()
-	return !failed && !slices.ContainsFunc(plays, failsLastStep)
+	return withMargins() && j.ctx.Err() == nil && !failed && !slices.ContainsFunc(plays, failsLastStep)
+}
+
+// passesWithMargins tells whether a reference broker also passes a script whose waits are a little longer or shorter.
+// Otherwise a wait ends just as a timer runs out, and the result depends on chance.
+func (j *job) passesWithMargins(reference replay.Broker, s script.Script) bool {
+	if j.longestTimer(s) == 0 {
+		return true
+	}
+	margin := j.second() / 8
+	fails := func(shift time.Duration) bool {
+		return failsLastStep(j.playOn([]replay.Broker{reference}, j.shifted(s, shift), replay.Options{})[0])
+	}
+	return !slices.Contains(inParallel(j, []time.Duration{-margin, margin}, fails), true)
 }
 
 func failsLastStep(p *replay.Played) bool {

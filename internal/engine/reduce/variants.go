@@ -23,17 +23,39 @@ var (
 )
 
 // variants returns the forms of a converted history that may show its fault, the most readable first.
-func variants(s script.Script, t probe.Target) []script.Script {
-	forms := []script.Script{renamed(s, t), s, withResets(s)}
+func (j *job) variants(s script.Script) []script.Script {
+	j.roots = topicRoots{}
+	forms := []script.Script{renamed(s, j.broker.Target, j.roots), s, withResets(s)}
 	return slices.DeleteFunc(forms, func(s script.Script) bool { return s == nil })
 }
 
 func sameScript(a, b script.Script) bool { return slices.EqualFunc(a, b, script.Step.Equal) }
 
+// topicRoots has the short name for the beginning of each topic of a run.
+type topicRoots map[string]string
+
+func (roots topicRoots) rename(text string) string {
+	return numberedTopic.ReplaceAllStringFunc(text, func(root string) string {
+		if roots[root] == "" {
+			roots[root] = fields.Run + "/t" + strconv.Itoa(len(roots)+1)
+		}
+		return roots[root]
+	})
+}
+
+// inNamesOf returns a text of the check with the topics as a script has them.
+func (j *job) inNamesOf(s script.Script, text string) string {
+	keepsNames := slices.ContainsFunc(s, func(st script.Step) bool { return numberedTopic.Match(st.Bytes) })
+	if keepsNames {
+		return text
+	}
+	return j.roots.rename(strings.ReplaceAll(text, j.o.Target.RunID, runStandIn))
+}
+
 // renamed returns the script with short names that are the same in every run, and with the default Keep Alive.
 // It returns nil if raw bytes have one of the names.
-func renamed(s script.Script, t probe.Target) script.Script {
-	roots, owners := map[string]string{}, map[string]string{}
+func renamed(s script.Script, t probe.Target, roots topicRoots) script.Script {
+	owners := map[string]string{}
 	rename := func(client string) func(fields.Field) string {
 		return func(f fields.Field) string {
 			if f.Name == "client-id" && numberedID.MatchString(f.Value) {
@@ -42,12 +64,7 @@ func renamed(s script.Script, t probe.Target) script.Script {
 				}
 				return owners[f.Value]
 			}
-			return numberedTopic.ReplaceAllStringFunc(f.Value, func(root string) string {
-				if roots[root] == "" {
-					roots[root] = fields.Run + "/t" + strconv.Itoa(len(roots)+1)
-				}
-				return roots[root]
-			})
+			return roots.rename(f.Value)
 		}
 	}
 	s = slices.Clone(s)

@@ -8,6 +8,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/engine/child"
 	"github.com/mqttcheck/mqttcheck/internal/engine/incident"
 	"github.com/mqttcheck/mqttcheck/internal/permit"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
 
 // coordinator gives checks to children, and passes their reports on to its parts. One goroutine
@@ -30,9 +31,10 @@ type coordinator struct {
 	seenTypes *seenTypes
 	timetable timetable
 
-	died   map[string]bool // checks that run in a child of their own because one died
-	shared time.Time       // when several checks last ran at a time
-	stop   string          // why it ends early
+	died    map[string]bool // checks that run in a child of their own because one died
+	shared  time.Time       // when several checks last ran at a time
+	awaited []probe.Feature // as in Outcome
+	stop    string          // why it ends early
 
 	events           chan event
 	tick             <-chan time.Time
@@ -109,7 +111,7 @@ func (c *coordinator) run(ctx context.Context, checks []Check) Outcome {
 	recovery.Hunt(ctx)
 	c.account()
 
-	return Outcome{Record: c.ledger.recorded, Stopped: c.stop, Crowded: c.capacity.crowded, Batches: c.Batches}
+	return Outcome{Record: c.ledger.recorded, Stopped: c.stop, Crowded: c.capacity.crowded, Batches: c.Batches, Awaited: c.awaited}
 }
 
 // drive runs what is queued until all of it has its verdict, the broker fails a control
@@ -145,6 +147,7 @@ func (c *coordinator) wait() {
 	case now := <-c.tick:
 		c.supervise(now)
 		c.reportInterim(now)
+		c.leaveTime(now)
 	case <-c.interrupt:
 		c.interrupt = nil
 		c.end(c.whyInterrupted())

@@ -25,13 +25,22 @@ type timetable struct {
 	// what they have found, and for the last checks.
 	windDown time.Time
 	deadline time.Time
+	// end is when the time of the run is up, and all is the time from the first check until then.
+	end time.Time
+	all time.Duration
 	// omitted tells that some work was left out for that.
 	omitted bool
 }
 
 func newTimetable(now, deadline time.Time) timetable {
 	all := deadline.Sub(now)
-	return timetable{spread: now.Add(all / 3), windDown: now.Add(all / 5 * 4), deadline: deadline}
+	return timetable{spread: now.Add(all / 3), windDown: now.Add(all / 5 * 4), deadline: deadline, end: deadline, all: all}
+}
+
+// reserve has the checks end some time before the run does. They keep at least half of the time.
+func (t *timetable) reserve(d time.Duration) {
+	t.deadline = t.end.Add(-min(d, t.all/2))
+	t.windDown = t.deadline.Add(-t.all / 5)
 }
 
 // apply takes the work out of the queues for which no time is left.

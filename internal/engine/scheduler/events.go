@@ -3,13 +3,16 @@ package scheduler
 import (
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/engine/child"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/hazard"
 	"github.com/mqttcheck/mqttcheck/internal/permit"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/evidence"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/profile"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
 
 // handle takes in what a child sent.
@@ -72,6 +75,11 @@ func (c *coordinator) reported(w *worker, name string, r record.Attempt, exchang
 	began := time.Now().Add(-r.Duration)
 	c.ledger.recorded.Leftovers = append(c.ledger.recorded.Leftovers, r.Leftovers...)
 	r.Leftovers = nil
+	for _, o := range r.Outcomes {
+		if feature, awaited := strings.CutPrefix(o.Cause, profile.AwaitsFeature); awaited {
+			c.awaited = append(c.awaited, probe.Feature(feature))
+		}
+	}
 	if w.scenario != "" {
 		r = c.ledger.scenarioReport(c.ledger.checks[name], r)
 	}

@@ -21,6 +21,8 @@ type Options struct {
 	Shuffle bool
 	// Deadline is when the context of the run ends, with the cause ErrTimeUp.
 	Deadline time.Time
+	// Reserve, if set, returns how long before the Deadline the checks should end, to leave time for other work.
+	Reserve func() time.Duration
 	// Interim, if set, is called as violations are found and confirmed, and tells whether they fail the run.
 	// FailFast then ends it.
 	Interim  func(Interim) (failed bool)
@@ -66,6 +68,8 @@ type Outcome struct {
 	Stopped string // why the run ended early; empty if it did not
 	// Crowded tells that the broker has run out of connections.
 	Crowded bool
+	// Awaited are the features at which checks have stopped, because the profile has deferred them.
+	Awaited []probe.Feature
 	// Batches is Options.Batches for a further run.
 	Batches int
 }

@@ -67,6 +67,17 @@ func (c *coordinator) end(why string) {
 	c.workers.interruptAll()
 }
 
+// leaveTime ends the checks when only the reserve is left. An outage is resolved first, so that it gets its culprit.
+func (c *coordinator) leaveTime(now time.Time) {
+	if c.Reserve == nil {
+		return
+	}
+	c.timetable.reserve(c.Reserve())
+	if c.proceeds() && now.After(c.timetable.deadline) {
+		c.end(StopTimeUp)
+	}
+}
+
 // closeAll returns when every child has ended, and with it every connection of the run.
 func (c *coordinator) closeAll() {
 	c.workers.interruptAll()

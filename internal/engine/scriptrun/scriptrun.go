@@ -40,6 +40,9 @@ func Check(f finding.File) error {
 		const remedy = "write a key of mqttcheck list, such as v5/MQTT-3.3.1-1"
 		return fmt.Errorf("the header names the unknown statement %.60q: %s", f.Statement, remedy)
 	}
+	if !slices.Contains([]string{"", "mqtt", "mqtts", "ws", "wss"}, f.Transport) {
+		return fmt.Errorf("the header names the unknown transport %.20q: write mqtt, mqtts, ws or wss", f.Transport)
+	}
 	return nil
 }
 

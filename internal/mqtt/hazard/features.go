@@ -13,7 +13,13 @@ import (
 // Features is a sorted set of phrases such as "PUBLISH with RETAIN". They contain no text of a packet.
 type Features []string
 
-func (f Features) String() string { return strings.Join(f, " and ") }
+// String leaves out a phrase that a longer one includes, such as "PUBLISH" beside "PUBLISH with RETAIN".
+func (f Features) String() string {
+	isRedundant := func(phrase string) bool {
+		return slices.ContainsFunc(f, func(other string) bool { return strings.HasPrefix(other, phrase+" ") })
+	}
+	return strings.Join(slices.DeleteFunc(slices.Clone(f), isRedundant), " and ")
+}
 
 func (f Features) has(feature string) bool {
 	_, found := slices.BinarySearch(f, feature)

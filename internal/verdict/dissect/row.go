@@ -9,6 +9,7 @@ import (
 
 // Row is one event.
 type Row struct {
+	Index   int // of its event in the trace
 	Ms      float64
 	PauseMs float64   // since the event before, if that was long
 	Conn    int       // index in Conns; -1: a note on no connection

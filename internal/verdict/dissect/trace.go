@@ -39,8 +39,9 @@ func Trace(events []Event, key string) (conns []Conn, rows []Row) {
 		begun, ended bool
 	}
 	uses, fields := map[string]*use{}, 0
-	for _, e := range events {
+	for i, e := range events {
 		row := e.row()
+		row.Index = i
 		if e.Client != "" {
 			u := cmp.Or(uses[e.Client], &use{})
 			uses[e.Client] = u

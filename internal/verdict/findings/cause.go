@@ -35,6 +35,10 @@ type cause struct {
 	needs, unless []string
 	// implies are the conditions that the title makes redundant. "after" stands for all events.
 	implies []string
+	// names are the conditions whose packets the title speaks of.
+	names []string
+	// asserts says what is wrong with a packet that the broker has sent. See [Claim].
+	asserts []string
 }
 
 // has tells whether the title has a placeholder, such as "{sent}".
@@ -61,8 +65,9 @@ var causes = sync.OnceValue(func() (list []*cause) {
 		list = append(list, &cause{
 			id: f[0], category: Category(f[1]), acts: strings.Fields(f[2]),
 			statements: patterns(f[3]), consequences: patterns(f[4]), title: f[6], hint: f[7],
-			vague: slices.Contains(traits, "vague"), implies: valuesOf("implies:", traits),
+			vague: slices.Contains(traits, "vague"), implies: valuesOf("implies:", traits), names: valuesOf("names:", traits),
 			needs: valuesOf("needs:", traits), unless: valuesOf("unless:", traits),
+			asserts: strings.Fields(strings.ReplaceAll(strings.Join(valuesOf("asserts:", traits), " "), ",", " ")),
 		})
 	}
 	return list

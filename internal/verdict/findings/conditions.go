@@ -3,6 +3,8 @@ package findings
 import (
 	"slices"
 	"strings"
+
+	"github.com/mqttcheck/mqttcheck/internal/verdict/dissect"
 )
 
 // condition is something unusual that an exchange contains before its fault. A title names it only if all
@@ -10,8 +12,8 @@ import (
 type condition struct {
 	name        string // in causes.tsv, and in the id of a finding
 	preposition string
-	// find returns the words for the condition, or "" if the exchange does not have it.
-	find func(history) string
+	// find returns the zero value if the exchange does not have the condition.
+	find func(history) instance
 	// general replaces those words if the checks of a finding have different variants of the condition.
 	// Without it, the title leaves out such a condition.
 	general string
@@ -21,6 +23,13 @@ type condition struct {
 	load bool
 	// routine tells that the condition is too common to tell two faults apart.
 	routine bool
+}
+
+// instance is how an exchange has a condition.
+type instance struct {
+	words string
+	// packet is the client's packet that the words name. It is the zero Row if they name none.
+	packet dissect.Row
 }
 
 // The prepositions of conditions.
@@ -83,15 +92,17 @@ var (
 // maxConditions keeps a title short.
 const maxConditions = 2
 
-// words returns how the trace of the offence has a condition, or "" if it lacks the condition.
-func (o *offence) words(c *condition) string {
-	words, known := o.found[c]
+func (o *offence) instance(c *condition) instance {
+	found, known := o.found[c]
 	if !known {
-		words = c.find(o.history)
-		o.found[c] = words
+		found = c.find(o.history)
+		o.found[c] = found
 	}
-	return words
+	return found
 }
+
+// words returns how the trace of the offence has a condition, or "" if it lacks the condition.
+func (o *offence) words(c *condition) string { return o.instance(c).words }
 
 func (o *offence) variant(c *condition) string {
 	if c.variant != nil {
@@ -122,20 +133,56 @@ func (o *offence) conditions() (list []*condition) {
 	return list
 }
 
-// withConditions appends to the title of an offence the first conditions that the others have too.
-func (o *offence) withConditions(title string, others []*offence) string {
-	clauses := map[string][]string{}
+// clause is a condition as a title has it.
+type clause struct {
+	*condition
+	text string
+}
+
+// clauses returns the first conditions of an offence that the others have too, unless its title implies them.
+func (o *offence) clauses(others []*offence) (list []clause) {
 	for _, c := range o.conditions() {
 		lacks := func(other *offence) bool { return other.words(c) == "" }
 		differs := func(other *offence) bool { return other.variant(c) != o.variant(c) }
 		switch {
-		case len(clauses[after])+len(clauses[with]) == maxConditions:
+		case len(list) == maxConditions:
 		case o.titleImplies(c, others), slices.ContainsFunc(others, lacks):
 		case !slices.ContainsFunc(others, differs):
-			clauses[c.preposition] = append(clauses[c.preposition], o.words(c))
+			list = append(list, clause{c, o.words(c)})
 		case c.general != "":
-			clauses[c.preposition] = append(clauses[c.preposition], c.general)
+			list = append(list, clause{c, c.general})
 		}
+	}
+	return list
+}
+
+// namedPackets returns the places in the trace of the packets that the title of an offence names as conditions.
+func (o *offence) namedPackets(others []*offence) (places []int) {
+	var named []*condition
+	for _, c := range o.conditions() {
+		if slices.Contains(o.cause.names, c.name) {
+			named = append(named, c)
+		}
+	}
+	for _, c := range o.clauses(others) {
+		named = append(named, c.condition)
+	}
+	for _, c := range named {
+		if packet := o.instance(c).packet; packet.Dir == "send" {
+			places = append(places, packet.Index)
+		}
+	}
+	if trigger := dissect.MarksOf(o.history.rows).Trigger; places != nil && o.cause.has("{trigger}") && trigger.Role != "" {
+		places = append(places, trigger.Index)
+	}
+	return places
+}
+
+// withConditions appends its clauses to the title of an offence.
+func (o *offence) withConditions(title string, others []*offence) string {
+	clauses := map[string][]string{}
+	for _, c := range o.clauses(others) {
+		clauses[c.preposition] = append(clauses[c.preposition], c.text)
 	}
 	if events := clauses[after]; events != nil {
 		title += commaAfter(title) + " after " + strings.Join(events, " and after ")
@@ -148,7 +195,7 @@ func (o *offence) withConditions(title string, others []*offence) string {
 
 // titleImplies tells whether the title of the offence's cause makes a condition redundant.
 func (o *offence) titleImplies(c *condition, others []*offence) bool {
-	if slices.Contains(o.cause.implies, c.name) || slices.Contains(o.cause.implies, c.preposition) {
+	if slices.Contains(o.cause.names, c.name) || slices.Contains(o.cause.implies, c.name) || slices.Contains(o.cause.implies, c.preposition) {
 		return true
 	}
 	kind := o.commonMessages(others)

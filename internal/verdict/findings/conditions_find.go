@@ -11,69 +11,69 @@ import (
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
-// Each method in this file looks for one condition, and returns the words for it or "".
+// Each method in this file looks for one condition, and returns the zero value if the exchange lacks it.
 
-func (h history) secondConnect() string {
+func (h history) secondConnect() instance {
 	connected := map[int]bool{}
 	for _, row := range h.sent("CONNECT") {
 		if connected[row.Conn] {
-			return "a second CONNECT"
+			return instance{"a second CONNECT", row}
 		}
 		connected[row.Conn] = true
 	}
-	return ""
+	return instance{}
 }
 
-func (h history) invalidPacket() string {
+func (h history) invalidPacket() instance {
 	for _, row := range h.sent() {
 		if row.Type != "" && row.Malformed() {
-			return "a malformed " + row.Type
+			return instance{"a malformed " + row.Type, row}
 		}
 	}
-	return ""
+	return instance{}
 }
 
-func (h history) disconnectCode() string { return h.lastCode("0x01", "DISCONNECT") }
+func (h history) disconnectCode() instance { return h.lastCode("0x01", "DISCONNECT") }
 
-func (h history) acknowledgementCode() string {
+func (h history) acknowledgementCode() instance {
 	return h.lastCode("0x80", "PUBACK", "PUBREC", "PUBREL", "PUBCOMP")
 }
 
 // lastCode names the last packet with at least a given Reason Code. A check that tries several codes has
 // passed with the earlier ones.
-func (h history) lastCode(least string, types ...string) string {
+func (h history) lastCode(least string, types ...string) instance {
 	for _, row := range slices.Backward(h.sent(types...)) {
 		code, _, _ := strings.Cut(row.Value("Reason Code"), " ")
 		if code >= least {
-			return row.Type + " " + code
+			return instance{row.Type + " " + code, row}
 		}
 	}
-	return ""
+	return instance{}
 }
 
 // unknownRelease finds a PUBREL that belongs to no message of the exchange.
-func (h history) unknownRelease() string {
+func (h history) unknownRelease() instance {
 	published := map[string]bool{}
 	for _, row := range h.sent("PUBLISH", "PUBREL") {
 		id := row.Value("Packet Identifier")
 		if row.Type == "PUBREL" && !published[id] {
-			return "a PUBREL whose Packet Identifier no PUBLISH has used"
+			return instance{"a PUBREL whose Packet Identifier no PUBLISH has used", row}
 		}
 		published[id] = true
 	}
-	return ""
+	return instance{}
 }
 
-func (h history) restart() string {
+func (h history) restart() instance {
 	if slices.ContainsFunc(h.rows, func(row dissect.Row) bool { return row.Note == wire.NoteRestart }) {
-		return "a restart"
+		return instance{words: "a restart"}
 	}
-	return ""
+	return instance{}
 }
 
 // expiredMessage finds a message that expired before the last step of the exchange, and before the client with
 // the fault had acknowledged it. The final wait for a missing packet does not count.
-func (h history) expiredMessage() string {
+func (h history) expiredMessage() instance {
 	lastStep, received, subscribed := 0.0, map[string]float64{}, -1
 	firstAck := 0.0
 	for i, row := range h.rows {
@@ -98,60 +98,61 @@ func (h history) expiredMessage() string {
 		case !row.Publishes() || err != nil || seconds == 0 || lastStep < expiry:
 		case arrived && at < expiry:
 			if row.Value("QoS") != "0" && expiry < firstAck {
-				return "a message has expired in flight"
+				return instance{"a message has expired in flight", row}
 			}
 		case 0 <= subscribed && subscribed < i:
-			return "a queued message has expired"
+			return instance{"a queued message has expired", row}
 		case row.Value("RETAIN") == "1":
-			return "a retained message has expired"
+			return instance{"a retained message has expired", row}
 		}
 	}
-	return ""
+	return instance{}
 }
 
-func (h history) oversizedMessage() string {
+func (h history) oversizedMessage() instance {
 	limit, err := strconv.Atoi(h.setting("Maximum Packet Size"))
 	tooLarge := func(row dissect.Row) bool { return row.Dir == "send" && row.Type == "PUBLISH" && row.Size > limit }
-	if err == nil && slices.ContainsFunc(h.rows, tooLarge) {
-		return "a message that exceeds the client's Maximum Packet Size"
+	if i := slices.IndexFunc(h.rows, tooLarge); err == nil && i >= 0 {
+		return instance{"a message that exceeds the client's Maximum Packet Size", h.rows[i]}
 	}
-	return ""
+	return instance{}
 }
 
-func (h history) repeatedPublish() string {
-	switch n := h.copiesPublished(); {
+func (h history) repeatedPublish() instance {
+	switch n, last := h.copiesPublished(); {
 	case n == 2:
-		return "the client has sent the same PUBLISH twice"
+		return instance{"the client has sent the same PUBLISH twice", last}
 	case n > 2:
-		return fmt.Sprintf("the client has sent the same PUBLISH %d times", n)
+		return instance{fmt.Sprintf("the client has sent the same PUBLISH %d times", n), last}
 	}
-	return ""
+	return instance{}
 }
 
-func (h history) repeatedSubscribe() string {
+func (h history) repeatedSubscribe() instance {
 	before, after, repeated := h.resubscription()
 	if !repeated {
-		return ""
+		return instance{}
 	}
+	packet := h.rows[after.row]
 	if before.row == after.row {
-		return "a SUBSCRIBE that has the same filter twice"
+		return instance{"a SUBSCRIBE that has the same filter twice", packet}
 	}
 	for _, name := range subscriptionOptions {
 		if before.fields[name] != after.fields[name] {
-			return fmt.Sprintf("a second SUBSCRIBE changes %s from %s to %s", name, before.fields[name], after.fields[name])
+			return instance{fmt.Sprintf("a second SUBSCRIBE changes %s from %s to %s", name, before.fields[name], after.fields[name]), packet}
 		}
 	}
-	return "a second SUBSCRIBE for the same filter"
+	return instance{"a second SUBSCRIBE for the same filter", packet}
 }
 
-func (h history) takeOver() string {
+func (h history) takeOver() instance {
 	connect := h.takingOver()
 	for _, flag := range []string{"Clean Start", "Clean Session"} {
 		if value := connect.Value(flag); value != "" {
-			return "a take-over with " + flag + " " + value
+			return instance{"a take-over with " + flag + " " + value, connect}
 		}
 	}
-	return ""
+	return instance{}
 }
 
 func (h history) takeOverFlag() string {
@@ -178,94 +179,94 @@ func (h history) takingOver() dissect.Row {
 	return dissect.Row{}
 }
 
-func (h history) unsubscribe() string {
-	if len(h.sent("UNSUBSCRIBE")) > 0 {
-		return "an UNSUBSCRIBE"
+func (h history) unsubscribe() instance {
+	if sent := h.sent("UNSUBSCRIBE"); len(sent) > 0 {
+		return instance{"an UNSUBSCRIBE", sent[len(sent)-1]}
 	}
-	return ""
+	return instance{}
 }
 
 // acknowledgement finds the packet that has returned send quota just before a wrong delivery.
-func (h history) acknowledgement() string {
+func (h history) acknowledgement() instance {
 	if !h.fault.Delivers() || h.setting("Receive Maximum") == "" {
-		return ""
+		return instance{}
 	}
 	for _, row := range slices.Backward(h.sent()) {
 		switch {
 		case row.Conn != h.fault.Conn || row.Type == "PINGREQ":
 		case row.Type == "PUBACK" || row.Type == "PUBCOMP":
-			return "a " + row.Type
+			return instance{"a " + row.Type, row}
 		default:
-			return ""
+			return instance{}
 		}
 	}
-	return ""
+	return instance{}
 }
 
-func (h history) willDelay() string {
+func (h history) willDelay() instance {
 	for _, row := range h.sent("CONNECT") {
 		if delay := row.Value("Will Delay Interval"); delay > "0" {
 			expiry := cmp.Or(row.Value("Session Expiry Interval"), "0")
-			return "Will Delay Interval " + delay + " and Session Expiry Interval " + expiry
+			return instance{words: "Will Delay Interval " + delay + " and Session Expiry Interval " + expiry}
 		}
 	}
-	return ""
+	return instance{}
 }
 
-func (h history) sharedSubscription() string {
+func (h history) sharedSubscription() instance {
 	for _, s := range h.subscriptions() {
 		if strings.HasPrefix(s.fields["Topic Filter"], "$share/") {
-			return "a Shared Subscription"
+			return instance{words: "a Shared Subscription"}
 		}
 	}
-	return ""
+	return instance{}
 }
 
-func (h history) receiveMaximum() string {
+func (h history) receiveMaximum() instance {
 	if n := h.setting("Receive Maximum"); n != "" {
-		return "Receive Maximum " + n
+		return instance{words: "Receive Maximum " + n}
 	}
-	return ""
+	return instance{}
 }
 
-func (h history) resumption() string {
+func (h history) resumption() instance {
 	if h.resumed() {
-		return "the Session is resumed"
+		return instance{words: "the Session is resumed"}
 	}
-	return ""
+	return instance{}
 }
 
 // option returns a function that finds a Subscription Option other than 0.
-func option(name string) func(history) string {
-	return func(h history) string {
+func option(name string) func(history) instance {
+	return func(h history) instance {
 		if _, _, replaced := h.resubscription(); replaced {
-			return "" // repeatedSubscribe names the option that has changed
+			return instance{} // repeatedSubscribe names the option that has changed
 		}
 		for _, s := range h.subscriptions() {
 			if s.fields[name] > "0" {
-				return name + " " + s.fields[name]
+				return instance{words: name + " " + s.fields[name]}
 			}
 		}
-		return ""
+		return instance{}
 	}
 }
 
-func (h history) topicAlias() string {
+func (h history) topicAlias() instance {
 	if slices.ContainsFunc(h.rows, func(row dissect.Row) bool { return row.Value("Topic Alias") != "" }) {
-		return "a Topic Alias"
+		return instance{words: "a Topic Alias"}
 	}
-	return ""
+	return instance{}
 }
 
-func (h history) largeMessage() string {
+func (h history) largeMessage() instance {
 	const kibibytes = 4
-	if slices.ContainsFunc(h.rows, func(row dissect.Row) bool { return row.Publishes() && row.Size > kibibytes<<10 }) {
-		return fmt.Sprintf("a message of more than %d KiB", kibibytes)
+	if i := slices.IndexFunc(h.rows, func(row dissect.Row) bool { return row.Publishes() && row.Size > kibibytes<<10 }); i >= 0 {
+		return instance{fmt.Sprintf("a message of more than %d KiB", kibibytes), h.rows[i]}
 	}
-	return ""
+	return instance{}
 }
 
-func (h history) manyMessages() string {
+func (h history) manyMessages() instance {
 	const few = 10
 	published := 0
 	for _, row := range h.rows {
@@ -274,7 +275,7 @@ func (h history) manyMessages() string {
 		}
 	}
 	if published > few {
-		return fmt.Sprintf("more than %d messages", few)
+		return instance{words: fmt.Sprintf("more than %d messages", few)}
 	}
-	return ""
+	return instance{}
 }

@@ -19,11 +19,13 @@ type Violation struct {
 	// Identity may lack its act, which is then read from the marks of the trace.
 	Identity record.Identity
 
-	Fails        bool   // it is more than a warning
-	Known        bool   // a baseline accepts it
-	FollowsFrom  string // a failed statement whose cause is in the trace
-	Intermittent bool   // a second attempt passed
-	LateBy       string // how long the packet took in a second attempt, if it was late
+	Fails       bool   // it is more than a warning
+	Known       bool   // a baseline accepts it
+	FollowsFrom string // a failed statement whose cause is in the trace
+	// MayFollowFrom are the other failed statements whose causes could explain the trace too.
+	MayFollowFrom []string
+	Intermittent  bool   // a second attempt passed
+	LateBy        string // how long the packet took in a second attempt, if it was late
 
 	Trace     []dissect.Event
 	Reduced   []dissect.Event // the reduced exchange, if there is one
@@ -36,6 +38,9 @@ type Finding struct {
 	Category        Category
 	// Members are the indexes of its violations. The title describes the trace of the first.
 	Members []int
+	// Triggers are the indexes of the packets that the title names as events before the fault, in the trace that
+	// the title describes.
+	Triggers []int
 	// Further has a sentence for each thing that only the other members show.
 	Further []string
 }
@@ -56,6 +61,7 @@ const (
 // Group returns the findings of a run. Each violation is a member of exactly one.
 func Group(violations []Violation) (list []Finding) {
 	parts := split(faults(offencesOf(violations)))
+	markEntangled(parts)
 	for _, g := range mergeBySignature(parts) {
 		f := g.finding()
 		f.ID += g.idSuffix(parts)
@@ -107,6 +113,7 @@ func (g *cluster) finding() Finding {
 	}
 	if !first.ByClient {
 		f.Further = g.beyond(first, title)
+		f.Triggers = shown.namedPackets(members[1:])
 	}
 	return f
 }

@@ -182,7 +182,7 @@ func (g *cluster) lead() *cluster {
 }
 
 // ordered returns the offences of the cluster, first the one whose trace the finding shows. That is a reduced
-// one if there is any, but never a known failure in place of a new one.
+// one if there is any, but never a known failure in place of a new one, nor an entangled one in place of another.
 func (g *cluster) ordered() []*offence {
 	own, isOwn := slices.SortedStableFunc(slices.Values(g.lead().own), clearer), map[*offence]bool{}
 	for _, o := range own {
@@ -192,7 +192,7 @@ func (g *cluster) ordered() []*offence {
 	slices.SortStableFunc(others, clearer)
 	list := append(own, others...)
 	i := slices.IndexFunc(list, func(o *offence) bool {
-		return len(o.Reduced) > 0 && (!o.Known || list[0].Known)
+		return len(o.Reduced) > 0 && (!o.Known || list[0].Known) && (!o.entangled || list[0].entangled)
 	})
 	if i > 0 {
 		list = slices.Concat(list[i:i+1], list[:i], list[i+1:])

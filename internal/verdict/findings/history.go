@@ -143,7 +143,8 @@ func (h history) resubscription() (before, after subscription, found bool) {
 }
 
 // copiesPublished returns how often a client has sent one QoS 2 PUBLISH without a PUBREL in between, at most.
-func (h history) copiesPublished() (most int) {
+// It also returns the last of these packets.
+func (h history) copiesPublished() (most int, last dissect.Row) {
 	copies, payloads := map[[2]string]int{}, map[[2]string]string{}
 	for _, row := range h.sent("PUBLISH", "PUBREL") {
 		flow := [2]string{h.client(row), row.Value("Packet Identifier")}
@@ -152,10 +153,12 @@ func (h history) copiesPublished() (most int) {
 		}
 		if row.Value("QoS") == "2" {
 			copies[flow]++
-			most = max(most, copies[flow])
+		}
+		if copies[flow] > most {
+			most, last = copies[flow], row
 		}
 	}
-	return most
+	return most, last
 }
 
 // earlierDelivery returns the first delivery of the same payload to the same client, if that is another row.

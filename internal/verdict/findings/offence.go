@@ -15,7 +15,9 @@ type offence struct {
 	v5    string // the statement of MQTT 5.0 that the same behaviour violates, if that is known
 	symptom
 	cause *cause
-	found map[*condition]string // a cache of [offence.words]
+	found map[*condition]instance // a cache of [offence.instance]
+	// entangled tells that the check may go on failing when the fault of its finding is fixed.
+	entangled bool
 	// coarse tells that the offence is grouped for a broad baseline; see [Related].
 	coarse bool
 }
@@ -36,7 +38,7 @@ func newOffence(v Violation) *offence {
 	}
 	_, rows := dissect.Trace(v.Trace, v.Statement)
 	o := &offence{Violation: v, v5: statementInV5(v.Statement), symptom: symptomOf(v.Identity, rows)}
-	o.found = map[*condition]string{}
+	o.found = map[*condition]instance{}
 	o.circumstances["nodes"] = v.AcrossNodes
 	if n, _ := normative.Lookup(v.Statement); o.act == unmarked && n.Basis != "" {
 		o.act = record.Accepts

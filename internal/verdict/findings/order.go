@@ -1,10 +1,33 @@
 package findings
 
-import "cmp"
+import (
+	"cmp"
+	"slices"
+)
 
 // clearer orders offences by how well their traces show a finding. A new failure goes before a known one.
 func clearer(a, b *offence) int {
-	return cmp.Or(weightier(a, b), falseFirst(a.Known, b.Known), simpler(a, b))
+	return cmp.Or(weightier(a, b), falseFirst(a.Known, b.Known), falseFirst(a.entangled, b.entangled), simpler(a, b))
+}
+
+// markEntangled marks each offence whose check fails in another cluster too, or whose trace another cluster may explain.
+func markEntangled(clusters []*cluster) {
+	checks, statements := map[string][]*cluster{}, map[string][]*cluster{}
+	for _, g := range clusters {
+		for _, o := range g.offences() {
+			if o.Fails {
+				checks[o.Check] = append(checks[o.Check], g)
+				statements[o.Statement] = append(statements[o.Statement], g)
+			}
+		}
+	}
+	for _, g := range clusters {
+		isOther := func(other *cluster) bool { return other != g }
+		failsOnlyElsewhere := func(key string) bool { return len(statements[key]) > 0 && !slices.Contains(statements[key], g) }
+		for _, o := range g.offences() {
+			o.entangled = slices.ContainsFunc(checks[o.Check], isOther) || slices.ContainsFunc(o.MayFollowFrom, failsOnlyElsewhere)
+		}
+	}
 }
 
 // weightier puts a steady failure first.

@@ -86,10 +86,11 @@ func circumstances(rows []dissect.Row, m dissect.Marks, h history) map[string]bo
 	is["same-subscription"] = resubscribed && maps.Equal(before.fields, after.fields)
 	is["never-subscribed"] = h.first("CONNECT").Type != "" && h.subscriptions() == nil
 	is["live"] = h.subscribedOnlyBefore(source.Ms) && m.Violation.Value("RETAIN") != "1"
-	is["resumed"], is["renumbered"], is["repeated"] = h.resumed(), h.renumbered(), h.copiesPublished() > 1
+	copies, _ := h.copiesPublished()
+	is["resumed"], is["renumbered"], is["repeated"] = h.resumed(), h.renumbered(), copies > 1
 	is["owed-disconnect"] = h.replaced() && h.setting("Protocol Level") == "5" && m.Missing.Awaited != "PINGRESP"
 	is["delivered-before"] = h.deliveredBefore()
-	is["to-other-member"] = h.sharedSubscription() != "" && !is["delivered-before"]
+	is["to-other-member"] = h.sharedSubscription().words != "" && !is["delivered-before"]
 	is["first-with-dup"] = is["dup-1"] && !is["delivered-before"]
 	is["received-before"] = receivedBefore(rows, m.Violation)
 	note := func(circumstance string, holds bool) { is[circumstance] = is[circumstance] || holds }

@@ -22,9 +22,6 @@ func (g grading) attribute() {
 			}
 		}
 	}
-	if len(open) == 0 {
-		return
-	}
 	// A reduced or simple history can hold the cause of a richer one, but not the reverse.
 	slices.SortStableFunc(open, func(a, b general) int {
 		return cmp.Or(trueFirst(a.generated(), b.generated()), cmp.Compare(len(a.Traits), len(b.Traits)))
@@ -43,6 +40,9 @@ func (g grading) attribute() {
 		if slices.Contains(v.Rules, CommonCause) {
 			g.doubtUnexplained(v.Decision, faults)
 		}
+	}
+	for _, f := range faults {
+		f.MayFollowFrom = otherCauses(f, faults)
 	}
 }
 

@@ -144,3 +144,14 @@ func (f fault) provokedBy(traits []string) bool {
 		return !slices.Contains(traits, need) && (need != "reconnect" || !slices.Contains(traits, "will-delay"))
 	})
 }
+
+// otherCauses returns the statements of the other faults that could do the harm of a fault in its own history.
+func otherCauses(of fault, faults []fault) (keys []string) {
+	for _, f := range faults {
+		if f.Statement != of.Statement && f.reach&of.shows != 0 && f.provokedBy(of.Evidence.Traits) {
+			keys = append(keys, f.Statement)
+		}
+	}
+	slices.Sort(keys)
+	return slices.Compact(keys)
+}

@@ -56,6 +56,8 @@ type Decision struct {
 	Evidence *record.Attempt
 	// Elsewhere tells that the check failed or warned for another statement.
 	Elsewhere bool
+	// MayFollowFrom are the other failed statements whose causes the history of a failure contains too.
+	MayFollowFrom []string
 
 	// seen is the outcome before any rule applied.
 	seen record.Outcome

@@ -79,6 +79,8 @@ func call(st script.Step) (string, error) {
 		return fmt.Sprintf("connect(%s, level=%d)", name, st.Version), nil
 	case script.Hold:
 		return fmt.Sprintf("hold(%s)  # it acknowledges no message by itself", name), nil
+	case script.Fence:
+		return fmt.Sprintf("fence(%s)", name), nil
 	case script.Finish:
 		return fmt.Sprintf("fin(%s)", name), nil
 	case script.Reset:

@@ -124,6 +124,7 @@ class Connection:
         self.name, self.level, self.unread, self.read_bytes = name, level, b"", 0
         self.packets, self.taken, self.aliases = [], set(), {}
         self.holds, self.held, self.closed, self.cut = False, [], False, False
+        self.pings = 0
         try:
             self.socket = socket.create_connection(ADDRESS, WAIT)
             self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
@@ -145,6 +146,7 @@ class Connection:
     def write(self, data):
         if self.closed or self.cut:
             return
+        self.pings += data == b"\xc0\0"
         self.log(">", "%s %s" % (TYPES[data[0] >> 4], "" if data[0] >> 4 == 1 else data[:40].hex()))
         try:
             self.socket.sendall(data)
@@ -272,6 +274,13 @@ def answer(name, packet, payload=None):
 
 def pause(seconds):
     serve(seconds, lambda: False)
+
+
+def fence(name):
+    """Waits until the broker has read all that the client has sent."""
+    c = clients[name]
+    c.write(b"\xc0\0")
+    serve(WAIT, lambda: sum(kind == "PINGRESP" for kind, _ in c.packets) >= c.pings, c)
 
 
 def fin(name):

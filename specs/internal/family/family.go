@@ -155,6 +155,18 @@ func (f *Family) Has(v wire.Version, id string) bool {
 	return ok
 }
 
+// NeedsOf returns the premises of the scenario with an id, and tells whether there is one.
+func NeedsOf(id string) ([]probe.Feature, bool) {
+	for _, f := range All() {
+		for _, v := range []wire.Version{wire.V311, wire.V5} {
+			if s, exists := f.parse(v, id); exists {
+				return f.needs(s), true
+			}
+		}
+	}
+	return nil, false
+}
+
 // needs returns the premises of a scenario.
 func (f *Family) needs(s scenario) []probe.Feature {
 	needs := slices.Clone(f.Needs)
