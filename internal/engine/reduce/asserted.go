@@ -46,7 +46,7 @@ func (j *job) reduceAsserted(source script.Script) (record.Reduction, error) {
 	for _, s := range slices.CompactFunc([]script.Script{stages[len(stages)-1], stages[0]}, sameScript) {
 		s = j.ordered(s)
 		healthy := j.meanwhile(func() bool { return j.referencesPass(s, false) })
-		plays := inEachPhase(j, func() *replay.Played { return j.play(s, replay.Options{}) })
+		plays := inEachPhase(j, s, func(s script.Script) *replay.Played { return j.play(s, replay.Options{}) })
 		showing := slices.DeleteFunc(slices.Clone(plays), func(p *replay.Played) bool { return !j.showsAsserted(p) })
 		if healthy() && len(showing) > 0 {
 			red := j.reduction(showing[0], j.marksOf(showing[0]), true)

@@ -157,8 +157,8 @@ func (j *job) firstSighting(source script.Script) (sighting, bool) {
 	if shows || !judgeHasSeenIt {
 		return first, shows
 	}
-	return firstThatShows(inEachPhase(j, func() sighting {
-		seen, _ := look(j.ordered(forms[0]))
+	return firstThatShows(inEachPhase(j, j.ordered(forms[0]), func(s script.Script) sighting {
+		seen, _ := look(s)
 		return seen
 	}))
 }
@@ -204,7 +204,7 @@ func (j *job) reduceJudged(first sighting) (record.Reduction, error) {
 		}
 		seen, played := plays.get(s)
 		if !played || !seen.shows {
-			seen, _ = firstThatShows(inEachPhase(j, func() sighting { return look(s) }))
+			seen, _ = firstThatShows(inEachPhase(j, s, look))
 		}
 		red, assertion, confirmed := j.confirm(seen, same, look)
 		if !confirmed {
@@ -236,7 +236,7 @@ func (j *job) confirm(seen sighting, same goal, look func(script.Script) sightin
 		}
 	}
 	healthy := j.meanwhile(func() bool { return assertion != nil && j.referencesPass(s, false) })
-	finals := inEachPhase(j, func() sighting { return j.look(s, same, 0) })
+	finals := inEachPhase(j, s, func(s script.Script) sighting { return j.look(s, same, 0) })
 	plays := len(finals)
 	if finals = slices.DeleteFunc(finals, func(s sighting) bool { return !s.shows }); len(finals) == 0 {
 		return record.Reduction{}, nil, false

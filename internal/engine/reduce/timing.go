@@ -119,16 +119,31 @@ func (j *job) withDeadline(s script.Script) script.Script {
 	return within(s, script.Never, neverWait)
 }
 
-// inEachPhase makes plays that begin in different parts of a second, since some brokers count whole seconds.
-func inEachPhase[T any](j *job, play func() T) []T {
+// inEachPhase makes plays that begin in different parts of a second, since some brokers count whole seconds. The last
+// play is that of a slower program, because some faults need two packets to arrive in one read.
+func inEachPhase[T any](j *job, s script.Script, play func(script.Script) T) []T {
 	phases := []time.Duration{0, 1, 2, 3, 4}
 	if j.alone { // the plays take turns
 		phases = phases[:3]
 	}
 	return inParallel(j, phases, func(nth time.Duration) T {
 		time.Sleep(nth * j.second() / time.Duration(len(phases)))
-		return play()
+		if int(nth) == len(phases)-1 {
+			return play(withGaps(s, j.second()/100))
+		}
+		return play(s)
 	})
+}
+
+// withGaps puts a pause between the packets that a script sends back to back.
+func withGaps(s script.Script, gap time.Duration) (slow script.Script) {
+	for at, st := range s {
+		if at > 0 && st.Op == script.Send && s[at-1].Op == script.Send {
+			slow = append(slow, script.Step{Op: script.Pause, Pause: gap})
+		}
+		slow = append(slow, st)
+	}
+	return slow
 }
 
 // raceOf returns the zero value if a fault has shown in all plays.
