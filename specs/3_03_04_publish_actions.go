@@ -149,6 +149,18 @@ func deniedByCode(b *probe.Broker) {
 			probe.Warns(key).Expect(scenario.Collect(sub, scenario.Aside(aside))).NotTo(ContainElement(HaveField("Payload", "denied")), "the server does not forward a PUBLISH that is not authorized")
 		})
 	}
+	for _, qos := range []byte{1, 2} {
+		It("3.3.4 PUBLISH actions: an unauthorized PUBLISH at QoS "+scenario.Digit(qos)+" is answered or closes the connection",
+			v5.ID("3.3.4", "unauthorized-publish-answered", qosLevel(qos)), v5.Statement("v5/MQTT-3.3.4-1"), needsAtQoS(qos), func() {
+				guarded, _ := scenario.DeniedTopic(b)
+
+				a := scenario.PublishDenied(b, guarded.Connect("pub"), qos)
+
+				if kind := map[byte]wire.Type{1: wire.PUBACK, 2: wire.PUBREC}[qos]; !a.Closed {
+					Expect(a).To(probe.BeA(kind), "the server answers with %s or closes the connection", kind)
+				}
+			})
+	}
 }
 
 func emptyPayloads(b *probe.Broker, v version) {

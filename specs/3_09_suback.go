@@ -103,7 +103,6 @@ func trueCodes(b *probe.Broker, v version) {
 	It("a refused filter delivers no messages", v.ID("3.9.3", "rejected-filter-no-delivery"), v.Statement(keys...), func() {
 		c, pub, denied := scenario.UnauthorizedSubscriber(b)
 		c.Subscribe(b.Topic(), 1)
-		scenario.RetainUnder(b, pub, denied)
 		said, granted := scenario.RequestOutcome(c, scenario.SubscribePacket(c, denied, 1))
 		if said == scenario.NoAnswer {
 			probe.Inconclusive("no SUBACK for the filter %q", denied)

@@ -22,6 +22,7 @@ func topicSemantics(b *probe.Broker, v version) {
 		if !v.is5() {
 			permissions(b, v)
 		}
+		accessRules(b, v)
 
 		keys := v.Statement("v311/MQTT-4.7.3-4", "v5/MQTT-4.7.3-4")
 		for _, c := range []struct {

@@ -95,6 +95,12 @@ func (c *Client) unasked(r wire.Received) bool {
 			return invented
 		}
 	}
+	if p, _ := r.Packet.(wire.Publish); strings.HasPrefix(p.Payload, c.b.topics) { // it is unique, whatever its topic
+		_, own := c.b.spec.payloads.Load(p.Payload)
+		if own {
+			return false
+		}
+	}
 	if _, number, ours := strings.Cut(r.Topic, c.b.topics); ours {
 		return c.b.spec.earlier.has(number)
 	}

@@ -56,13 +56,13 @@ var publishActionDefects = []Defect{
 	{
 		Name: "denied-publish-delivered", Shows: Hook,
 		About:  "An unauthorized PUBLISH is forwarded.",
-		Breaks: []string{"v311/MQTT-3.3.5-2", "v5/3.4.2.1-puback-pubrec-code-87", "v5/3.14.2.1-disconnect-code-87"},
+		Breaks: []string{"v311/MQTT-3.3.5-2", "v5/3.4.2.1-puback-pubrec-code-87", "v5/3.14.2.1-disconnect-code-87", "v311/4.7.3-selective-authorization", "v5/3.9.3-suback-code-87"},
 		apply:  func(f *faults) { f.IgnoresPermissions = true },
 	},
 	{
 		Name: "denied-publish-unanswered", Shows: Hook,
 		About:  "A PUBLISH that is not authorized gets no answer.",
-		Breaks: []string{"v311/MQTT-3.3.5-2"},
+		Breaks: []string{"v311/MQTT-3.3.5-2", "v5/MQTT-3.3.4-1"},
 		apply:  func(f *faults) { f.OmitsDeniedAck = true },
 	},
 	{

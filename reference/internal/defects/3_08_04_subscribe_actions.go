@@ -172,8 +172,8 @@ var subscribeActionDefects = []Defect{
 	},
 	{
 		Name: "refused-filter-delivers", Shows: Hook,
-		About:  "An unauthorized filter is refused in SUBACK, but its messages are delivered.",
-		Breaks: []string{"v311/MQTT-3.8.4-5", "v5/MQTT-3.8.4-7"},
+		About:  "An unauthorized filter is refused in SUBACK, but its messages are delivered, also to a wider filter.",
+		Breaks: []string{"v311/MQTT-3.8.4-5", "v5/MQTT-3.8.4-7", "v311/4.7.3-selective-authorization", "v5/3.9.3-suback-code-87"},
 		apply: func(f *faults) {
 			f.IgnoresReadPermissions = true
 			asked := map[*server.Conn][]packet.Subscription{}
@@ -194,6 +194,29 @@ var subscribeActionDefects = []Defect{
 				return []packet.Packet{p}
 			}
 		},
+	},
+	{
+		Name: "wildcard-reads-denied", Shows: Hook,
+		About:  "Access rules apply only to the filter of a SUBSCRIBE, so a wider filter reads a denied topic.",
+		Breaks: []string{"v311/4.7.3-selective-authorization", "v5/3.9.3-suback-code-87"},
+		apply:  func(f *faults) { f.DeliversDenied = true },
+	},
+	{
+		Name: "denied-filter-gets-retained", Shows: Hook,
+		About:  "A filter that is refused as not authorized gets its retained messages.",
+		Breaks: []string{"v311/MQTT-3.8.4-5", "v5/MQTT-3.8.4-7"},
+		apply: afterRefusal(func(s *server.Server, sub *server.Subscription) (more []packet.Packet) {
+			user := sub.Session.User
+			if user == nil || !server.MatchesAny(user.DeniedSubscribe, sub.Filter) {
+				return nil
+			}
+			sub.Session.User = nil
+			defer func() { sub.Session.User = user }()
+			for _, d := range s.RetainedFor(sub) {
+				more = append(more, &packet.Publish{Topic: d.Message.Topic, Payload: d.Message.Payload, Retain: true})
+			}
+			return more
+		}),
 	},
 	{
 		Name: "refused-filter-gets-retained", Shows: Run,

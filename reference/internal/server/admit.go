@@ -106,6 +106,11 @@ func (s *Server) deniedTopic(u *User, name string) bool {
 	return denied && !s.faults.IgnoresPermissions && !s.faults.IgnoresReadPermissions
 }
 
+// withholds tells whether a message on a topic is kept from a user, whichever filter matches it.
+func (s *Server) withholds(u *User, name string) bool {
+	return s.deniedTopic(u, name) && !s.faults.DeliversDenied
+}
+
 // refusePublish answers a PUBLISH that is not authorized: MQTT 3.1.1 knows no
 // refusal but acknowledging as usual, or closing.
 // [v311/MQTT-3.3.5-2] [v5/3.4.2.1-puback-pubrec-code-87] [v5/MQTT-3.4.2-1] [v5/MQTT-3.5.2-1]

@@ -72,7 +72,7 @@ func (s *Server) DeliverAll(m *Message) (count int) {
 func (s *Server) deliverTo(x *Match, m *Message) bool {
 	matching := len(x.Subs)
 	subs := slices.DeleteFunc(x.Subs, func(sub *Subscription) bool { return s.noLocalWithholds(sub, m) })
-	if len(subs) == 0 || s.deniedTopic(x.Session.User, m.Topic) ||
+	if len(subs) == 0 || s.withholds(x.Session.User, m.Topic) ||
 		len(subs) < matching && s.Policy.NoLocalOverlap == policy.NoLocalOverlapAny {
 		return false
 	}

@@ -170,6 +170,8 @@ type Faults struct {
 	IgnoresPermissions bool
 	// IgnoresReadPermissions lets every user receive everything.
 	IgnoresReadPermissions bool
+	// DeliversDenied delivers a topic that the user may not receive to a filter that it was granted.
+	DeliversDenied bool
 	// OmitsDeniedAck leaves a PUBLISH that is not authorized unanswered.
 	OmitsDeniedAck bool
 	// ForwardsQoS2Duplicates forwards a QoS 2 PUBLISH again that awaits PUBREL.

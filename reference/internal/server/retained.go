@@ -144,7 +144,7 @@ func (s *Server) RetainedFor(sub *Subscription) []*Delivery {
 		case s.Expired(m) && !keepsExpired:
 			s.Retained.Delete(name) // [v5/3.3.1.3-retained-message-expiry]
 		case (s.Policy.NoLocalRetained == policy.NoLocalRetainedSent || !s.noLocalWithholds(sub, m)) &&
-			!s.deniedTopic(sub.Session.User, name):
+			!s.withholds(sub.Session.User, name):
 			found = append(found, m)
 		}
 	}

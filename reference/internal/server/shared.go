@@ -122,7 +122,7 @@ func (s *Server) choose(sh *Share, m *Message) *Subscription {
 		return nil
 	}
 	able := slices.DeleteFunc(slices.Clone(sh.Members), func(sub *Subscription) bool {
-		return s.deniedTopic(sub.Session.User, m.Topic)
+		return s.withholds(sub.Session.User, m.Topic)
 	})
 	if len(able) == 0 {
 		return nil

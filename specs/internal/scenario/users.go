@@ -106,14 +106,6 @@ func PublishUnder(pub *probe.Client, filter string) {
 	publishSecret(pub, wire.Publish{Topic: topicUnder(filter), Payload: "secret"})
 }
 
-// RetainUnder is PublishUnder for a retained message. It does nothing for a filter without a
-// wildcard, whose one topic may hold somebody's message.
-func RetainUnder(b *probe.Broker, pub *probe.Client, filter string) {
-	if topic := topicUnder(filter); topic != filter && b.Has(b.Version, probe.Retain) {
-		publishSecret(pub, wire.Publish{Topic: topic, Retain: true, Payload: "retained secret"})
-	}
-}
-
 // PublishBait publishes a message that a server would deliver if it acted on a filter that it
 // refuses. The judge reports that. RETAIN is set only where the broker supports it.
 func PublishBait(b *probe.Broker, pub *probe.Client, filter string, retain bool) {
