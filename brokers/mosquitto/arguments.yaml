@@ -281,6 +281,16 @@ arguments:
       restart. CONNACK has Session Present 1, but the subscription delivers nothing. A server may lose a
       Session, but one that it reports as present includes its subscriptions (4.1).
 
+  - title: A restored Session never expires
+    fail: [v5/MQTT-4.1.0-2]
+    only: mosquitto
+    occurs: scenario
+    text: |
+      With `persistence true` a client with a Session Expiry Interval of 2 s disconnects, and the broker is
+      restarted in an orderly way. More than 20 s after the restart, CONNACK still has Session Present 1.
+      Without the restart the Session ends in time. A server has to discard a Session when its interval has
+      passed. Its clock may stand still while it is down, but it has been running for ten times the interval.
+
   - title: A PUBACK for an unknown identifier raises the send quota
     fail: [v5/4.9-quota-not-above-initial]
     only: mosquitto-conda

@@ -24,18 +24,20 @@ type setupFlags struct {
 	deniedPublish, deniedSubscribe []string
 	second                         probe.Login
 	checksPasswords                bool
+	expect                         string
 }
 
 func (s *setupFlags) add(flags *pflag.FlagSet) {
 	flags.StringArrayVar(&s.variants, "variant", nil, "the same broker in another configuration, as `NAME=URL`, such as no-retain=mqtt://HOST:PORT (can be repeated)")
 	flags.BoolVar(&s.checksPasswords, "checks-passwords", false, "the broker is set up to check the user's password: accepting a wrong one is a failure")
+	flags.StringVar(&s.expect, "expect", "", "with `GUARANTEE` durable, state that a restart or a kill loses is a failure")
 	flags.StringVar(&s.second.Username, "second-username", "", "`NAME` of a second user of the broker")
 	flags.StringVar(&s.second.Password, "second-password", "", "`PASSWORD` of the second user")
 	flags.StringArrayVar(&s.deniedPublish, "denied-publish", nil, "the user may subscribe to `TOPIC`, but not publish to it")
 	flags.StringArrayVar(&s.deniedSubscribe, "denied-subscribe", nil, "the user may not subscribe to `FILTER`")
 	settings.Declare(flags, settings.Address, "variant")
 	settings.Declare(flags, settings.Secret, "second-username", "second-password")
-	settings.Declare(flags, settings.Repeated, "checks-passwords", "denied-publish", "denied-subscribe")
+	settings.Declare(flags, settings.Repeated, "checks-passwords", "expect", "denied-publish", "denied-subscribe")
 	s.addMethods(flags)
 }
 
@@ -50,10 +52,22 @@ func (s setupFlags) given(file *settings.File) bool {
 		file != nil && len(file.Variants)+len(file.AuthMethods) > 0
 }
 
+// expectsDurable reads the value of --expect.
+func expectsDurable(guarantee string) (bool, error) {
+	if guarantee != "" && guarantee != "durable" {
+		return false, fmt.Errorf("--expect %q: write durable, or leave it out", guarantee)
+	}
+	return guarantee == "durable", nil
+}
+
 // into completes a configuration from the flags and the target file, which may be nil.
 func (s setupFlags) into(c *runner.Config, file *settings.File) error {
 	file = cmp.Or(file, &settings.File{})
 	c.ChecksPasswords = s.checksPasswords
+	var err error
+	if c.Durable, err = expectsDurable(s.expect); err != nil {
+		return err
+	}
 	c.Users = &probe.Users{DeniedPublish: s.deniedPublish, DeniedSubscribe: s.deniedSubscribe}
 	if s.second != (probe.Login{}) {
 		c.Users.Other = &s.second

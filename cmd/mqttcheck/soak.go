@@ -133,10 +133,12 @@ func (f *soakFlags) check() (err error) {
 		return fmt.Errorf("--clients %d: must be between %d and %d", c.Clients, soak.MinClients, soak.MaxClients)
 	case c.Backlog < soak.MinBacklog || c.Backlog > soak.MaxBacklog:
 		return fmt.Errorf("--backlog %d: must be between %d and %d", c.Backlog, soak.MinBacklog, soak.MaxBacklog)
-	case f.expect != "" && f.expect != "durable":
-		return fmt.Errorf("--expect %q: write durable, or leave it out", f.expect)
 	}
-	c.Durable = f.expect == "durable"
+	durable, err := expectsDurable(f.expect)
+	if err != nil {
+		return err
+	}
+	c.Durable = durable
 	if c.Faults, err = f.chosenFaults(); err != nil {
 		return err
 	}

@@ -78,7 +78,7 @@ func (j *judge) sessionPresent(c *conn) {
 		f.rule = presentUnknown
 		f.expected = "CONNACK has Session Present 0, since the Client Identifier is new"
 		f.observed = "CONNACK has Session Present 1"
-	case old == nil || old.Version != c.Version || c.Accepted > j.Failed || !present && c.Accepted > j.Restarted:
+	case old == nil || old.Version != c.Version || c.Accepted > j.Failed || !present && c.Accepted > j.Restarted && !j.Durable:
 		return
 	case present && !old.V5() && old.Connect.CleanStart && old.Ended < c.Asked:
 		f.rule, f.absence, f.general, f.triggers = presentEnded, true, true, append(f.triggers, old.Asked)
@@ -88,6 +88,11 @@ func (j *judge) sessionPresent(c *conn) {
 		f.rule, f.absence, f.general, f.triggers = presentEnded, true, true, append(f.triggers, old.Asked, old.Closing())
 		f.expected = "CONNACK has Session Present 0, since a Session with a Session Expiry Interval of 0 ends with its connection"
 		f.observed = "CONNACK has Session Present 1"
+	case present && j.expiredAfterRestart(old, c.Asked):
+		_, most := old.Lifetime()
+		f.rule, f.absence, f.triggers = presentExpired, true, append(f.triggers, old.Asked)
+		f.expected = say("CONNACK has Session Present 0, since the Session Expiry Interval of %d s has passed", most)
+		f.observed = say("CONNACK has Session Present 1, %.0f s after the restart", j.seconds(j.runningSince(old.Accepted, c.Asked), c.Asked))
 	case !present && j.outlives(old, c.Accepted):
 		f.rule, f.absence, f.general, f.triggers = sessionLost, true, true, append(f.triggers, old.Asked)
 		f.expected = "CONNACK has Session Present 1, since the client has a Session that has not expired"

@@ -50,6 +50,8 @@ type Profile struct {
 	// Retains tells that the server is known to store retained messages, and to have room
 	// for those of a few topics.
 	Retains bool
+	// Durable tells that the server has promised to keep its Sessions and retained messages across a restart.
+	Durable bool
 	// QueueLimit is how many messages the server holds for a Session, if that is known to be
 	// fewer than LeastQueue.
 	QueueLimit int

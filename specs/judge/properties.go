@@ -173,7 +173,7 @@ func (j *judge) held(a *arrival, room place) float64 {
 	if a.m.Will {
 		taken = a.m.Seen
 	}
-	if taken == never || a.m.Will && taken >= a.At || a.Repeat || a.Packet.Dup || a.shared() || a.At > j.Restarted {
+	if taken == never || a.m.Will && taken >= a.At || a.Repeat || a.Packet.Dup || a.shared() || a.At > j.Failed {
 		return 0
 	}
 	from := never
@@ -183,7 +183,7 @@ func (j *judge) held(a *arrival, room place) float64 {
 	if old := a.Conn.Before; old != nil && old.Ended < j.routedFrom(a.m) || j.offline(a.Conn, j.routedFrom(a.m)) {
 		from = max(from, a.Conn.Asked)
 	}
-	return max(0, j.seconds(taken, max(from, room)))
+	return max(0, j.seconds(j.runningSince(taken, a.At), max(from, room)))
 }
 
 // subscriptionIdentifiers judges those of a delivery [section 3.3.4].

@@ -150,7 +150,7 @@ func (j *judge) acknowledged(a *arrival) *finding {
 	if !a.Repeat || len(a.subs) > 1 || a.m.Packet.Retain {
 		return nil
 	}
-	if !j.knownComplete(a.Flight, a.Conn) || a.At > j.Restarted {
+	if !j.knownComplete(a.Flight, a.Conn) || a.At > j.Failed {
 		return nil
 	}
 	f := a.finding(acknowledgedAgain, "a message that the client has acknowledged is not retransmitted", named(a.Content)+" is retransmitted when the Session is resumed")
@@ -164,7 +164,7 @@ func (j *judge) acknowledged(a *arrival) *finding {
 // reopened is acknowledged for a PUBREL.
 func (j *judge) reopened(c *conn) {
 	f := c.Reopened
-	if f == nil || !j.knownComplete(f, c) || c.ReopenedAt > min(j.Restarted, c.Session.Doubt) || !j.own(f.First.Topic.Name) {
+	if f == nil || !j.knownComplete(f, c) || c.ReopenedAt > min(j.Failed, c.Session.Doubt) || !j.own(f.First.Topic.Name) {
 		return
 	}
 	j.report(finding{

@@ -131,7 +131,7 @@ func (j *judge) retainedLoss(t *transcript.Topic, s *subscription) {
 		return
 	}
 	w, waited := j.waitedFor(m, s.Granted, s, min(s.Ending, next, m.Conn.Server.Doubt))
-	if !waited || m.At < j.Restarted && j.Restarted < w.At || j.keptOut(m, to) || j.crowded(to, m) {
+	if !waited || j.mayHaveLost(m.At, w.At) || j.keptOut(m, to) || j.crowded(to, m) {
 		return
 	}
 	f := finding{

@@ -22,7 +22,13 @@ var (
 // will judges a Will Message that has come.
 func (j *judge) will(a *arrival) *finding {
 	owner := a.m.Conn
-	if !a.m.Will || owner.Session.Doubt < never || j.Restarted < never || j.framed(owner) {
+	if !a.m.Will || owner.Session.Doubt < never || j.Failed < never || j.framed(owner) {
+		return nil
+	}
+	// A restart ends connections and may end Sessions, so it can make any will due that still exists.
+	discardedBefore := j.discardsWill(owner) && j.settledAt(owner.Disconnected, j.Restarted)
+	cancelledBefore := owner.Next != nil && owner.Next.Resumed() && j.settledAt(owner.Next.Accepted, j.Restarted) && a.m.Seen > j.Restarted
+	if j.Restarted < never && !discardedBefore && !cancelledBefore {
 		return nil
 	}
 	comes := named(a.Content) + " arrives"

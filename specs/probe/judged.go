@@ -64,6 +64,7 @@ func (b *Broker) use() profile.Use {
 		ClientPrefix:  b.clientIDs(),
 		Patience:      b.Timeout,
 		Second:        b.Second,
+		Durable:       b.Durable,
 	}
 }
 

@@ -58,6 +58,8 @@ type Target struct {
 	Unfit map[string]string `json:"unfit,omitempty"`
 	// ChecksPasswords tells that the broker was set up to check the user's password.
 	ChecksPasswords bool `json:"checksPasswords,omitempty"`
+	// Durable tells that the broker has to keep its state when it is restarted or killed.
+	Durable bool `json:"durable,omitempty"`
 	// Users tells what the variant "users" was set up with, or else the broker itself.
 	Users *Users `json:"users,omitempty"`
 	// AuthMethods are the Authentication Methods of the variant "auth", or else of the broker itself.

@@ -72,6 +72,9 @@ type Config struct {
 	// ChecksPasswords says that the broker is set up to check the user's password, so
 	// that accepting a wrong one is a failure.
 	ChecksPasswords bool
+	// Durable says that the broker stores its state. A Session or message that a restart or a kill loses is then a failure.
+	// It needs Start or Restart.
+	Durable bool
 	// Users is what the variant "users" was set up with, or else the broker itself. Its
 	// login is by default that of the broker.
 	Users *probe.Users

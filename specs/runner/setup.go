@@ -23,6 +23,10 @@ func (p *plan) readSetup() error {
 	t := &p.target
 	users := *cmp.Or(p.Users, &probe.Users{})
 	t.Variants, t.Users, t.ChecksPasswords = map[string]string{}, &users, p.ChecksPasswords
+	t.Durable = p.Durable
+	if p.Durable && p.Start == "" && p.Restart == nil {
+		return errors.New("--expect durable needs a way to restart the broker: add --start")
+	}
 	for _, name := range slices.Sorted(maps.Keys(p.Variants)) {
 		address, err := target.Parse(p.Variants[name])
 		if err != nil {

@@ -39,6 +39,7 @@ type Use struct {
 	ValidFrames              bool
 	Patience, Settle, Second time.Duration
 	Drops                    func(v wire.Version, p wire.Publish, size int) bool
+	Durable                  bool
 	// StoreMayBeFull tells that concurrent histories may have filled the retained store.
 	StoreMayBeFull bool
 }
@@ -55,6 +56,7 @@ func ForJudge(m Measured, u Use) judge.Profile {
 		Settle:        u.Settle,
 		Second:        u.Second,
 		Drops:         u.Drops,
+		Durable:       u.Durable,
 		ResumeDelay:   m.ResumeDelay,
 		Retains:       m.Retains && !u.StoreMayBeFull,
 		QueueLimit:    m.PermittedQueueLimit(),

@@ -1,6 +1,8 @@
 package defects
 
 import (
+	"time"
+
 	"github.com/mqttcheck/mqttcheck/reference/internal/server"
 )
 
@@ -45,6 +47,26 @@ var restartDefects = []Defect{
 		apply: restored(func(_ *server.Server, se *server.Session) {
 			for _, d := range se.Queue {
 				d.Message.Properties.UserProperties = nil
+			}
+		}),
+	},
+	{
+		Name: "restart-stops-session-expiry", Shows: Hook,
+		About:  "A Session that a restart has restored never expires.",
+		Breaks: []string{"v5/MQTT-4.1.0-2"},
+		apply: restored(func(s *server.Server, se *server.Session) {
+			s.Timers.Stop(server.TimerKey{Kind: server.ExpiryTimer, ID: se.ID})
+		}),
+	},
+	{
+		Name: "restart-stops-message-expiry", Shows: Hook,
+		About:  "A queued message that a restart has restored never expires.",
+		Breaks: []string{"v5/MQTT-3.3.2-5"},
+		apply: restored(func(s *server.Server, se *server.Session) {
+			for _, d := range se.Queue {
+				if expiry := d.Message.Expiry; expiry != nil && *expiry < 10 {
+					d.Message.Arrived = s.Now.Add(time.Minute)
+				}
 			}
 		}),
 	},

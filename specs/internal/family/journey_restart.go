@@ -13,10 +13,10 @@ func restartJourneys() []*Family {
 	statements, needs := []string{keptState[wire.V311], keptState[wire.V5]}, []probe.Feature{probe.QoS1, probe.Sessions}
 	return []*Family{{
 		ID: "journey/restart", Name: "A Session that is present after an orderly restart has its state",
-		Statements: statements, Needs: needs, Restarts: true, generator: acrossRestart(),
+		Statements: statements, Needs: needs, Restarts: true, generator: acrossRestart(true),
 	}, {
 		ID: "journey/kill", Name: "A Session may keep its state when the server is killed",
-		Statements: statements, Needs: needs, Restarts: true, Kills: true, generator: acrossRestart(),
+		Statements: statements, Needs: needs, Restarts: true, Kills: true, generator: acrossRestart(false),
 	}}
 }
 
@@ -34,7 +34,8 @@ var restartPlan = []struct{ routes, choices string }{
 	{"retained", "qos2 count-3 replacing after-deletion"},
 }
 
-func acrossRestart() generator {
+// acrossRestart generates the journeys. Only an orderly restart has those in which state ends: a kill may undo that.
+func acrossRestart(orderly bool) generator {
 	choices := restartRoutes()
 	words := ""
 	for _, row := range restartPlan {
@@ -46,11 +47,21 @@ func acrossRestart() generator {
 			choices = append(choices, c)
 		}
 	}
+	planned := plannedJourneys()
+	if orderly {
+		var factors []string
+		for _, c := range choices {
+			factors = append(factors, c.factors...)
+		}
+		for _, c := range endedAcross(slices.Compact(slices.Sorted(slices.Values(factors)))) {
+			choices, planned = append(choices, c), append(planned, []string{c.id})
+		}
+	}
 	plain := plainJourney((*travel).queuedAcross)
 	plain.persistent = true
 	g, clash := grid(plain, choices, travelling)
 	g.generate = func(usable []int, depth probe.Depth) (list []scenario) {
-		for _, ids := range plannedJourneys() {
+		for _, ids := range planned {
 			s := slices.DeleteFunc(slices.Clone(usable), func(t int) bool { return !slices.Contains(ids, choices[t].id) })
 			if len(s) == len(ids) && g.valid(s) {
 				list = append(list, s)
@@ -205,7 +216,7 @@ func unreleasedAcross(repeat bool) func(*travel) {
 }
 
 // retainedAcross shows that a retained message which has outlived the restart is the last
-// one, and unaltered. None has to outlive it.
+// one, and unaltered. None has to outlive it, unless the broker is expected to be durable.
 func (t *travel) retainedAcross() {
 	t.retain, t.spread, t.persistent = true, true, false
 	t.prepare()
@@ -214,6 +225,10 @@ func (t *travel) retainedAcross() {
 		t.previous(t)
 	}
 	t.send()
+	if t.target.Durable { // the broker has to keep what a look-up has shown to be stored
+		t.settle()
+		t.connect("earlier").subscribe(t.wanted("")...)
+	}
 	t.restart()
 	t.resume(nil)
 	t.listen()

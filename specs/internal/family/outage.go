@@ -3,6 +3,7 @@ package family
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -135,7 +136,7 @@ func (e *explorer) assess(o *outage) Survival {
 		}
 		switch {
 		case !caused[r]:
-		case e.Kills: // section 4.1 allows for state that a failure has lost or corrupted
+		case e.Kills && !e.b.Durable: // section 4.1 allows for state that a failure has lost or corrupted
 			i := slices.IndexFunc(r.report.Outcomes, ofState)
 			if i >= 0 && !e.ofRetained(r) {
 				if survival.Damaged++; survival.Example == "" {
@@ -177,10 +178,11 @@ func (e *explorer) causedByRestart(crossings []*crossing) map[*result]bool {
 	return caused
 }
 
-// dropAll does to the clients what a restart does, with the same pauses.
+// dropAll does to the clients what a restart does, with the same pauses. The judge reads it as a restart too.
 func (p *play) dropAll() {
 	idle := func() { p.sleep(float64(paceOf(p.target)) / float64(p.target.Second)) }
 	idle()
+	p.stage.Restarting(false)
 	for _, c := range p.clients {
 		if c.Open() {
 			c.drop()
@@ -193,8 +195,11 @@ func (p *play) dropAll() {
 // ofState tells whether a violation is about what the server has, and not the form of a packet.
 func ofState(o probe.Outcome) bool { return o.Cause != record.PacketFormat }
 
-func (e *explorer) ofRetained(r *result) bool {
-	return slices.ContainsFunc(r.scenario, func(t int) bool { return e.tokens[t].id == retainedAcross })
+func (e *explorer) ofRetained(r *result) bool { return e.has(r, retainedAcross) }
+
+// has tells whether a scenario has a choice whose id begins with a text.
+func (e *explorer) has(r *result, prefix string) bool {
+	return slices.ContainsFunc(r.scenario, func(t int) bool { return strings.HasPrefix(e.tokens[t].id, prefix) })
 }
 
 // charged returns a violation as one of storing Session State: the rule that the judge has
@@ -206,10 +211,14 @@ func (e *explorer) charged(r *result, o probe.Outcome, restart wire.EventID) pro
 	marks := append([]wire.Mark{{Event: restart, Role: wire.RoleTrigger}}, o.Marked()...)
 	o.Marks, o.General, o.Broad, o.Absence = &marks, false, "", true
 	o.Expected = "after a restart as without one, " + o.Expected
-	switch {
+	switch missing := marks[len(marks)-1].Role == wire.RoleMissing; {
+	case e.has(r, endedPrefix) && !missing && o.Cause != causes.SessionLost:
+		o.Cause = "restart-revives-state"
 	case e.ofRetained(r):
 		o.Cause = causes.RestartChangesRetained
-	case marks[len(marks)-1].Role == wire.RoleMissing:
+	case o.Cause == causes.SessionLost:
+		o.Statement, o.Cause = keptState[e.b.Version], "restart-loses-session"
+	case missing:
 		o.Statement, o.Cause = keptState[e.b.Version], causes.RestartLosesState
 	default:
 		o.Statement, o.Cause = keptState[e.b.Version], "restart-changes-state"
