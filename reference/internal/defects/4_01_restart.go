@@ -22,6 +22,10 @@ func restored(change func(*server.Server, *server.Session)) func(*faults) {
 	}
 }
 
+func neverRemoving(kinds ...server.RecordKind) func(*faults) {
+	return func(f *faults) { f.NeverRemoves = kinds }
+}
+
 // restartDefects break section 4.1 on a server that stores its Sessions.
 var restartDefects = []Defect{
 	{
@@ -69,6 +73,30 @@ var restartDefects = []Defect{
 				}
 			}
 		}),
+	},
+	{
+		Name: "restart-restores-ended-sessions", Shows: Hook,
+		About:  "A Session that has ended stays in the store, and is present again after a restart.",
+		Breaks: []string{"v311/MQTT-3.1.2-6", "v5/MQTT-3.1.2-4", "v5/MQTT-4.1.0-2"},
+		apply:  neverRemoving(server.SessionRecord, server.MessageRecord),
+	},
+	{
+		Name: "restart-restores-deleted-retained", Shows: Hook,
+		About:  "A retained message that was deleted stays in the store, and is back after a restart.",
+		Breaks: []string{"v311/MQTT-3.3.1-10", "v5/MQTT-3.3.1-6"},
+		apply:  neverRemoving(server.RetainedRecord, server.MessageRecord),
+	},
+	{
+		Name: "restart-restores-deliveries", Shows: Hook,
+		About:  "A message that the client has acknowledged stays in the store, and is retransmitted after a restart.",
+		Breaks: []string{"v5/MQTT-4.4.0-1"},
+		apply:  neverRemoving(server.DeliveryRecord, server.MessageRecord),
+	},
+	{
+		Name: "restart-restores-qos2-receipts", Shows: Hook,
+		About:  "The Packet Identifier of a completed QoS 2 message stays in the store, and is in use again after a restart.",
+		Breaks: []string{"v311/MQTT-4.1.0-1", "v5/MQTT-3.1.2-23"},
+		apply:  neverRemoving(server.IncomingRecord),
 	},
 	{
 		Name: "restart-ends-lasting-sessions", Shows: Rare,

@@ -77,7 +77,9 @@ func (s *Server) Changes() []Record {
 		}
 		mark.on = mark.refs > 0
 	}
-	changes := l.changes
+	changes := slices.DeleteFunc(l.changes, func(r Record) bool {
+		return r.Data == nil && slices.Contains(s.faults.NeverRemoves, r.Key.Kind)
+	})
 	l.changes, l.notes, l.gone, l.messages = nil, nil, nil, nil
 	clear(l.noted)
 	return changes

@@ -170,6 +170,8 @@ type Faults struct {
 	IgnoresPermissions bool
 	// IgnoresReadPermissions lets every user receive everything.
 	IgnoresReadPermissions bool
+	// NeverRemoves are the kinds of records that stay in the store when their state has ended.
+	NeverRemoves []RecordKind
 	// DeliversDenied delivers a topic that the user may not receive to a filter that it was granted.
 	DeliversDenied bool
 	// OmitsDeniedAck leaves a PUBLISH that is not authorized unanswered.

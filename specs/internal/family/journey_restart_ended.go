@@ -60,6 +60,8 @@ func endedAcross(factors []string) []choice[journey] {
 			t.send()
 			t.arrive()
 		}).v5().with(probe.Shared),
+		ended("delivery", "the subscriber has acknowledged the message", deliveryEnded(1)),
+		ended("qos2-delivery", "the subscriber has completed the QoS 2 flow of the message", deliveryEnded(2)).with(probe.QoS2),
 		ended("qos2-flow", "the publisher reuses the Packet Identifier of a completed QoS 2 message", (*travel).identifierReusedAcross).with(probe.QoS2),
 		ended("retained", "the retained message has been deleted", retainedEndedBy(0, func(t *travel) {
 			t.publisher().publish(wire.Publish{Topic: t.messages[0].Topic, QoS: 1, Retain: true})
@@ -112,6 +114,20 @@ func sessionExpiringAcross(leave exit) func(*travel) {
 			t.sleep(pastSweep - pastTimer)
 			second.again(persistent)
 		}
+	}
+}
+
+// deliveryEnded keeps the subscriber connected until the broker has surely processed its acknowledgement.
+func deliveryEnded(qos byte) func(*travel) {
+	return func(t *travel) {
+		t.published, t.granted = qos, qos
+		t.subscribed()
+		t.send()
+		t.settle()
+		t.idle()
+		t.depart()
+		t.restart()
+		t.comeBack()
 	}
 }
 

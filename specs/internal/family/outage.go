@@ -180,17 +180,19 @@ func (e *explorer) causedByRestart(crossings []*crossing) map[*result]bool {
 
 // dropAll does to the clients what a restart does, with the same pauses. The judge reads it as a restart too.
 func (p *play) dropAll() {
-	idle := func() { p.sleep(float64(paceOf(p.target)) / float64(p.target.Second)) }
-	idle()
+	p.idle()
 	p.stage.Restarting(false)
 	for _, c := range p.clients {
 		if c.Open() {
 			c.drop()
 		}
 	}
-	idle()
+	p.idle()
 	p.stage.Pace(paceOf(p.target))
 }
+
+// idle gives the broker the time that it has to store something.
+func (p *play) idle() { p.sleep(float64(paceOf(p.target)) / float64(p.target.Second)) }
 
 // ofState tells whether a violation is about what the server has, and not the form of a packet.
 func ofState(o probe.Outcome) bool { return o.Cause != record.PacketFormat }
