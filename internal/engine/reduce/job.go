@@ -181,6 +181,7 @@ func (j *job) reduce() (record.Reduction, error) {
 
 // reduceOn reduces the script of the history on one listener of the broker.
 func (j *job) reduceOn(url string, source script.Script) (record.Reduction, error) {
+	j.background.Wait() // for the plays on another listener
 	j.broker.Target.URL = url
 	j.quiet = 2 * j.settle()
 	j.needsRace = false

@@ -66,12 +66,13 @@ func (j *job) prefetch(s script.Script) {
 
 // onReferences plays a script leniently on each reference broker, until it owes no more packets.
 func (j *job) onReferences(s script.Script) []*replay.Played {
-	quiet := j.quiet
+	// Without a timer, these brokers send at once all that they are going to send.
+	quiet, most := j.quiet, j.quiet
 	if j.longestTimer(s) > 0 { // the judge does not foresee all that a timer brings
-		quiet = max(quiet, neverWait+j.settle())
+		quiet, most = max(quiet, neverWait+j.settle()), j.longestWait
 	}
 	owes := func(p *replay.Played, since time.Duration) bool {
-		return since < quiet || since < j.longestWait && len(p.Foreseen(j.settle(), j.longestWait)) > 0
+		return since < quiet || since < most && len(p.Foreseen(j.settle(), j.longestWait)) > 0
 	}
 	return j.healthy.getOr(s, once(func() []*replay.Played {
 		prompt := j.references()[:max(0, len(j.references())-1)]
