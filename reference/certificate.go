@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"math/big"
 	"net"
+	"strings"
 	"time"
 )
 
@@ -30,7 +31,8 @@ func selfSigned(hosts ...string) (tls.Certificate, []byte, error) {
 		return tls.Certificate{}, nil, fmt.Errorf("reference: certificate: %w", err)
 	}
 	template := &x509.Certificate{
-		SerialNumber: serial, Subject: pkix.Name{CommonName: "mqttcheck reference broker"},
+		// Each listener has its own certificate, and OpenSSL finds an authority by its subject.
+		SerialNumber: serial, Subject: pkix.Name{CommonName: "mqttcheck reference broker", SerialNumber: serial.String()},
 		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(certificateLife),
 		KeyUsage: x509.KeyUsageDigitalSignature | x509.KeyUsageCertSign, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
 		BasicConstraintsValid: true, IsCA: true,
@@ -38,7 +40,8 @@ func selfSigned(hosts ...string) (tls.Certificate, []byte, error) {
 	for _, host := range hosts {
 		if ip := net.ParseIP(host); ip != nil {
 			template.IPAddresses = append(template.IPAddresses, ip)
-		} else if host != "" {
+		}
+		if host != "" && !strings.Contains(host, ":") { // Mbed TLS 2 compares an address only with the DNS names
 			template.DNSNames = append(template.DNSNames, host)
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/base/sockerr"
 	"github.com/mqttcheck/mqttcheck/internal/base/target"
 	"github.com/mqttcheck/mqttcheck/internal/engine/message"
+	"github.com/mqttcheck/mqttcheck/internal/mqtt/listener"
 	"github.com/mqttcheck/mqttcheck/reference"
 	"github.com/mqttcheck/mqttcheck/reference/core"
 )
@@ -93,7 +94,8 @@ func (a *app) serve(ctx context.Context, f serveFlags) error {
 		return exitf(exitUsage, "%s", message.Of(err))
 	}
 	if b.CA() != nil {
-		fmt.Fprintln(a.stderr, "mqttcheck: generated a TLS certificate: accept it with --insecure, or supply one with --cert and --key")
+		remove := a.offerAuthority(b.CA())
+		defer remove()
 	}
 	for _, url := range b.URLs() {
 		fmt.Fprintln(a.stdout, "listening on", url)
@@ -105,6 +107,19 @@ func (a *app) serve(ctx context.Context, f serveFlags) error {
 		_ = b.Close()
 		return exitf(exitUnsure, "%s", message.Of(err))
 	}
+}
+
+// offerAuthority writes the authority of a generated certificate to a file, and tells the user how to trust it.
+// The function that it returns removes the file.
+func (a *app) offerAuthority(authority []byte) (remove func()) {
+	const generated, own = "mqttcheck: generated a TLS certificate:", "or supply one with --cert and --key"
+	file, remove, err := listener.WriteAuthority(authority)
+	if err != nil {
+		fmt.Fprintf(a.stderr, "%s cannot write it to a file (%v); accept it with --insecure, %s\n", generated, err, own)
+		return func() {}
+	}
+	fmt.Fprintf(a.stderr, "%s trust it with --cafile %s, %s\n", generated, file, own)
+	return remove
 }
 
 // options reads what the broker is to be.

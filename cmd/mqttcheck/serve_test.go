@@ -9,6 +9,7 @@ import (
 	"io"
 	"net"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"syscall"
@@ -62,6 +63,32 @@ func TestServeOverTLSAndWebSocket_Integration(t *testing.T) {
 	_ = cmd.Process.Signal(syscall.SIGTERM)
 	if err := cmd.Wait(); err != nil || !strings.Contains(talk.String(), "generated a TLS certificate") {
 		t.Errorf("it ended with %v, and said %q", err, talk)
+	}
+}
+
+func TestServeWritesItsAuthorityForAsLongAsItRuns_Integration(t *testing.T) {
+	tier.Integration(t)
+	cmd := program(t, "serve", "--listen", "mqtts://127.0.0.1:0")
+	folder := t.TempDir()
+	cmd.Env = append(cmd.Environ(), "TMPDIR="+folder)
+	lines, talk := started(t, cmd)
+	if !lines.Scan() {
+		t.Fatalf("serve printed no address: %v", lines.Err())
+	}
+	files, _ := filepath.Glob(filepath.Join(folder, "*.pem"))
+	if len(files) != 1 {
+		t.Fatalf("serve wrote %q", files)
+	}
+	url := strings.TrimPrefix(lines.Text(), "listening on ")
+	if code, _, talk := judge(t, url, "v311/3.12", "--cafile", files[0]); code != exitOK {
+		t.Errorf("exit %d, %s", code, talk)
+	}
+	_ = cmd.Process.Signal(syscall.SIGTERM)
+	if err := cmd.Wait(); err != nil || !strings.Contains(talk.String(), "--cafile "+files[0]) {
+		t.Errorf("it ended with %v, and said %q", err, talk)
+	}
+	if left, _ := filepath.Glob(files[0]); len(left) > 0 {
+		t.Errorf("serve left %q", left)
 	}
 }
 

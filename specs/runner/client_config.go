@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -151,14 +150,8 @@ func (p *clientPlan) certify() (remove func(), err error) {
 			return nil, err
 		}
 	}
-	file, err := os.CreateTemp("", "mqttcheck-ca-*.pem")
-	if err != nil {
+	if t.CAFile, remove, err = listener.WriteAuthority(authority); err != nil {
 		return nil, fmt.Errorf("cannot write the certificate for {cafile} (%w): set TMPDIR to a writable folder", err)
 	}
-	t.CAFile, remove = file.Name(), func() { _ = os.Remove(file.Name()) }
-	_, err = file.Write(authority)
-	if err = errors.Join(err, file.Close()); err != nil {
-		remove()
-	}
-	return remove, err
+	return remove, nil
 }

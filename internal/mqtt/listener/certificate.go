@@ -9,6 +9,7 @@ import (
 	"encoding/pem"
 	"errors"
 	"net"
+	"os"
 	"time"
 )
 
@@ -30,7 +31,8 @@ func NewCertificate() (c Certificate, authority []byte, err error) {
 	}
 	leaf := &x509.Certificate{
 		Subject: pkix.Name{CommonName: "localhost"}, NotBefore: from, NotAfter: until,
-		DNSNames: []string{"localhost"}, IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1), net.IPv6loopback},
+		// Mbed TLS 2 compares an address only with the DNS names.
+		DNSNames: []string{"localhost", "127.0.0.1"}, IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1), net.IPv6loopback},
 		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
 	}
 	caDER, caErr := x509.CreateCertificate(rand.Reader, ca, ca, &caKey.PublicKey, caKey)
@@ -41,4 +43,19 @@ func NewCertificate() (c Certificate, authority []byte, err error) {
 	}
 	encode := func(kind string, der []byte) []byte { return pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}) }
 	return Certificate{encode("CERTIFICATE", leafDER), encode("PRIVATE KEY", keyDER)}, encode("CERTIFICATE", caDER), nil
+}
+
+// WriteAuthority writes the PEM of an authority to a temporary file. The function that it returns removes the file.
+func WriteAuthority(authority []byte) (name string, remove func(), err error) {
+	file, err := os.CreateTemp("", "mqttcheck-ca-*.pem")
+	if err != nil {
+		return "", nil, err
+	}
+	remove = func() { _ = os.Remove(file.Name()) }
+	_, err = file.Write(authority)
+	if err = errors.Join(err, file.Close()); err != nil {
+		remove()
+		return "", nil, err
+	}
+	return file.Name(), remove, nil
 }

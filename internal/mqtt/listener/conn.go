@@ -23,9 +23,10 @@ const (
 
 // The reasons, other than a close, why nothing more is read from a connection.
 var (
-	ErrLength    = errors.New("a Remaining Length has more than four bytes")
-	ErrTooLarge  = fmt.Errorf("a packet has more than %d bytes", maxPacket)
-	ErrTextFrame = errors.New("a WebSocket text frame")
+	ErrLength          = errors.New("a Remaining Length has more than four bytes")
+	ErrTooLarge        = fmt.Errorf("a packet has more than %d bytes", maxPacket)
+	ErrTextFrame       = errors.New("a WebSocket text frame")
+	ErrUnmasked  error = ws.ErrProtocolMaskRequired
 )
 
 // Input is a whole packet, or the end of the connection with the bytes of an unfinished one.

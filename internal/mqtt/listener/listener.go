@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"regexp"
 	"sync/atomic"
 	"time"
 
@@ -147,6 +148,9 @@ func (l *Listener) offer(ctx context.Context, nc net.Conn) {
 	}
 }
 
+// httpRequest matches the first line of an HTTP request, whose method would otherwise be read as a fixed header.
+var httpRequest = regexp.MustCompile(`^[A-Z]{3,7} \S+ HTTP/`)
+
 // handshake opens the layers below MQTT, and waits for the first bytes.
 func (l *Listener) handshake(nc net.Conn) (*Conn, error) {
 	if err := nc.SetDeadline(time.Now().Add(handshakeTimeout)); err != nil {
@@ -161,6 +165,7 @@ func (l *Listener) handshake(nc net.Conn) (*Conn, error) {
 	}
 	in := bufio.NewReader(nc)
 	first, _ := in.Peek(2)
+	arrived, _ := in.Peek(in.Buffered())
 	switch {
 	case len(first) == 0:
 		return nil, errors.New("it opened a connection and sent nothing")
@@ -168,6 +173,8 @@ func (l *Listener) handshake(nc net.Conn) (*Conn, error) {
 		return nil, errors.New("it began a TLS handshake; give --transport tls or wss")
 	case string(first) == "GE" && !l.transport.WebSocket():
 		return nil, errors.New("it sent an HTTP request; give --transport ws or wss")
+	case string(first) != "GE" && httpRequest.Match(arrived):
+		return nil, errors.New("it sent an HTTP request that is no WebSocket handshake")
 	case string(first) != "GE" && l.transport.WebSocket():
 		return nil, errors.New("it sent no WebSocket handshake; give --transport tcp or tls")
 	}

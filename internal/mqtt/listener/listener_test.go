@@ -1,9 +1,14 @@
 package listener_test
 
 import (
+	"bufio"
+	"crypto/tls"
 	"errors"
+	"io"
 	"net"
+	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -65,6 +70,7 @@ func TestAnotherTransportIsNamed(t *testing.T) {
 	}{
 		{listener.TCP, "\x16\x03\x01", "--transport tls"},
 		{listener.TCP, "GET /mqtt", "--transport ws"},
+		{listener.TCP, "POST / HTTP/1.1\r\n", "HTTP request"},
 		{listener.WS, "\x10\x0c\x00", "--transport tcp"},
 	} {
 		virtual.Test(t, func(t *testing.T, n network.Network) {
@@ -76,5 +82,45 @@ func TestAnotherTransportIsNamed(t *testing.T) {
 				t.Errorf("%q: the problem is %q, want %q in it", tc.first, l.Problem(), tc.want)
 			}
 		})
+	}
+}
+
+func TestTheSubprotocolIsChosenFromAllHeaders(t *testing.T) {
+	for offered, want := range map[string]string{"mqttv3.1 mqtt": "mqtt", "mqtt other": "mqtt", "a b": "a", "": ""} {
+		virtual.Test(t, func(t *testing.T, n network.Network) {
+			l, nc := dial(t, n, listener.WS)
+			request := "GET /mqtt HTTP/1.1\r\nHost: h\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n" +
+				"Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n"
+			for name := range strings.FieldsSeq(offered) {
+				request += "Sec-WebSocket-Protocol: " + name + "\r\n"
+			}
+			if _, err := io.WriteString(nc, request+"\r\n"); err != nil {
+				t.Fatal(err)
+			}
+			response, err := http.ReadResponse(bufio.NewReader(nc), nil)
+			if err != nil {
+				t.Fatal(err)
+			}
+			c := <-l.Conns()
+			defer c.Close()
+			chosen := response.Header.Values("Sec-WebSocket-Protocol")
+			if !slices.Equal(chosen, strings.Fields(want)) || !slices.Equal(c.Subprotocols, strings.Fields(offered)) {
+				t.Errorf("%q: the server read %q and chose %q, want %q", offered, c.Subprotocols, chosen, want)
+			}
+		})
+	}
+}
+
+func TestTheCertificateHasTheLoopbackAddressAsADNSName(t *testing.T) {
+	c, _, err := listener.NewCertificate()
+	if err != nil {
+		t.Fatal(err)
+	}
+	pair, err := tls.X509KeyPair(c.Chain, c.Key)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !slices.Contains(pair.Leaf.DNSNames, "127.0.0.1") {
+		t.Errorf("the DNS names are %q", pair.Leaf.DNSNames)
 	}
 }

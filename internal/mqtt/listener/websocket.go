@@ -3,6 +3,7 @@ package listener
 import (
 	"bufio"
 	"io"
+	"net/http"
 	"slices"
 	"strings"
 
@@ -15,15 +16,7 @@ import (
 // upgrade answers a WebSocket handshake, and returns the stream of the client's binary frames. A client that
 // does not offer the subprotocol mqtt gets the first one that it offers, so that the checks can go on.
 func (c *Conn) upgrade(in *bufio.Reader) (io.Reader, error) {
-	upgrader := ws.Upgrader{ProtocolCustom: func(header []byte) (string, bool) {
-		for name := range strings.SplitSeq(string(header), ",") {
-			c.Subprotocols = append(c.Subprotocols, strings.TrimSpace(name))
-		}
-		if slices.Contains(c.Subprotocols, wire.Subprotocol) {
-			return wire.Subprotocol, true
-		}
-		return c.Subprotocols[0], true
-	}}
+	upgrader := ws.Upgrader{ProtocolCustom: c.noteSubprotocols, OnBeforeUpgrade: c.chooseSubprotocol}
 	_, err := upgrader.Upgrade(struct {
 		io.Reader
 		io.Writer
@@ -32,6 +25,27 @@ func (c *Conn) upgrade(in *bufio.Reader) (io.Reader, error) {
 	f := &frames{conn: c}
 	f.Reader = wsutil.Reader{Source: in, State: ws.StateServerSide, OnIntermediate: f.control}
 	return f, err
+}
+
+// noteSubprotocols reads one Sec-WebSocket-Protocol header. It chooses nothing, because the header may be repeated
+// (RFC 6455, section 11.3.4).
+func (c *Conn) noteSubprotocols(header []byte) (chosen string, valid bool) {
+	for name := range strings.SplitSeq(string(header), ",") {
+		c.Subprotocols = append(c.Subprotocols, strings.TrimSpace(name))
+	}
+	return "", true
+}
+
+// chooseSubprotocol returns the header of the response, once all headers of the request are read.
+func (c *Conn) chooseSubprotocol() (ws.HandshakeHeader, error) {
+	chosen := wire.Subprotocol
+	if len(c.Subprotocols) == 0 {
+		return ws.HandshakeHeaderString(""), nil
+	}
+	if !slices.Contains(c.Subprotocols, chosen) {
+		chosen = c.Subprotocols[0]
+	}
+	return ws.HandshakeHeaderHTTP(http.Header{"Sec-WebSocket-Protocol": {chosen}}), nil
 }
 
 // frames joins the payloads of binary frames.
