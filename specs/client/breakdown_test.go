@@ -26,6 +26,8 @@ type launch struct {
 	// It does something else in place of reading a packet of the type reads, or after writing one of the type writes.
 	reads, writes wire.Type
 	does          func(*frail, net.Conn)
+	// sendBuffer is the size above which it closes the connection in place of writing a packet, or 0.
+	sendBuffer int
 }
 
 // segfault is the exit code of a shell whose program got SIGSEGV.
@@ -85,6 +87,9 @@ func (c frailConn) Read(b []byte) (int, error) {
 }
 
 func (c frailConn) Write(b []byte) (int, error) {
+	if c.p.sendBuffer > 0 && len(b) > c.p.sendBuffer {
+		return 0, errors.Join(net.ErrClosed, c.Close())
+	}
 	n, err := c.Conn.Write(b)
 	if n > 0 && wire.Type(b[0]>>4) == c.p.writes {
 		c.p.does(c.p, c.Conn)

@@ -85,13 +85,22 @@ func readSplit(r rule) func(*server) {
 		if s.Settle(); !fits {
 			return
 		}
-		control := s.Send(whole)
-		if _, ok := s.Await(control, s.Timeout, testserver.Acknowledges(wire.PUBACK, control)); ok {
-			s.Settle()
+		if handles(s, s.Send(whole)) {
 			split, _ := longMessage(s, 127) // its number may have a digit more
 			s.AcknowledgedUnder(r, s.SendSplit(split))
 		}
 	}
+}
+
+// handles tells whether the client acknowledges a QoS 1 message and stays connected. A small client may close the
+// connection when the message, or its echo, does not fit a buffer.
+func handles(s *server, control event) bool {
+	_, acknowledged := s.Await(control, s.Timeout, testserver.Acknowledges(wire.PUBACK, control))
+	if acknowledged && s.Profile.Echoes {
+		s.Await(control, s.Timeout, testserver.Carries(control))
+	}
+	s.Settle()
+	return acknowledged && s.Connected()
 }
 
 func readJoined(r rule) func(*server) {

@@ -84,6 +84,12 @@ func (s *Server) probeFurther(d Debt, trigger Event, missing *clientjudge.Violat
 	missing.Observed += "; it came after a further message of the server"
 }
 
+// showsReading tells whether a packet may be a reaction to the server. A client that reads nothing can still ping
+// and publish messages of its own.
+func (s *Server) showsReading(e Event) bool {
+	return s.IsEcho(e) || !Is(wire.PUBLISH, wire.PINGREQ)(e)
+}
+
 // responds tells whether the client reacts to any further message.
 func (s *Server) responds() bool {
 	before := s.Latest()
@@ -93,7 +99,7 @@ func (s *Server) responds() bool {
 			m.Topic = OtherTopic
 		}
 		s.write(m)
-		if _, ok := s.Await(before, s.Timeout, Is()); ok {
+		if _, ok := s.Await(before, s.Timeout, s.showsReading); ok {
 			return true
 		}
 	}

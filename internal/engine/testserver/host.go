@@ -108,10 +108,12 @@ type peerState struct {
 	accepted      int64               // the listener's count at the latest CONNECT
 	obstacle      string              // why a connection since then was not taken
 	waiting       *arrival            // a connection that is left to the next check
+	opening       *listener.Conn      // a connection whose first packet is not complete
 }
 
 // Close ends the listening.
 func (h *Host) Close() {
+	h.device.setOpening(nil)
 	if h.device.waiting != nil {
 		h.device.waiting.conn.Close()
 	}

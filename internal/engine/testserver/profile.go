@@ -23,7 +23,7 @@ type Profile struct {
 	// Obstacle follows a sentence, and says why its connections came to nothing. It may be "".
 	Obstacle string
 
-	Stays         bool // it has kept its connection, and has shown that it reads or writes
+	Stays         bool // it has kept its connection, and has shown that it reads
 	Subscribes    bool
 	Granted       byte // the QoS of its subscription
 	CompletesQoS2 bool // in one direction at least
@@ -60,8 +60,9 @@ func (s *Server) Measure() {
 	}
 	s.await(s.Timeout, s.idle)
 	p.CompletesQoS2 = len(s.Sent(connack, Is(wire.PUBCOMP, wire.PUBREL))) > 0
-	alive := len(s.Sent(connack, Is(wire.PUBLISH, wire.PUBACK, wire.PUBREC))) > 0 || s.responds()
-	p.Stays, p.Reconnects = s.Connected() && alive, s.Device() // the user of a device can reconnect it
+	reads := p.Echoes || s.responds() // a sensor may have gone to sleep after its first packets
+	alive := reads || len(s.Sent(connack, Is(wire.PUBLISH, wire.PUBACK, wire.PUBREC))) > 0
+	p.Stays, p.Reconnects = s.Connected() && reads, s.Device() // the user of a device can reconnect it
 	if p.Usable = s.Device() || alive; !p.Usable {
 		if s.Connected() {
 			s.hung(connack, "the client connected, but then sent no message and acknowledged none: it seems to hang")
@@ -161,7 +162,7 @@ func (s *Server) measureReconnection(p *Profile) {
 func (p Profile) withoutEcho() string {
 	switch {
 	case !p.Stays:
-		return "the client closed its connection before it echoed a message"
+		return "the client closed its connection, or stopped reading, before it echoed a message"
 	case !p.Subscribes:
 		return "the client connected, but did not subscribe to " + echoFilter + ", as an echo client does"
 	}

@@ -29,6 +29,10 @@ func (s *Server) await(wait time.Duration, holds func() bool) bool {
 		select {
 		case in := <-s.conn.Input():
 			s.react(s.take(in))
+		case conn := <-s.furtherConns():
+			s.peer.setOpening(conn)
+		case first := <-s.peer.firstInput():
+			s.takeOver(first)
 		case <-timeUp.C:
 			s.catchUp()
 			return holds()
@@ -74,6 +78,8 @@ func (s *Server) take(in listener.Input) Event {
 	case in.End == listener.ErrTextFrame:
 		s.record(Event{Kind: clientjudge.TextFrame, Text: "the client sends a WebSocket text frame"})
 		s.reject("a WebSocket text frame")
+	case in.End == listener.ErrUnmasked:
+		s.reject(unmaskedFrame)
 	case in.End == listener.ErrLength:
 		s.record(Event{Kind: clientjudge.FromClient, Raw: in.Raw, Err: in.End})
 		s.reject("a malformed packet")

@@ -108,10 +108,21 @@ func (s *Server) MustClose(rule clientjudge.Rule, expected string, trigger Event
 	s.Watch(s.Timeout)
 	open := s.Missing(rule, expected, theClose, s.Timeout, trigger)
 	open.Observed = "the connection was still open after " + s.Timeout.String()
+	if trigger.Invalid && s.Device() && s.Connected() {
+		s.needReader()
+	}
 	s.Otherwise(open).Expect(s.Connected()).To(gomega.BeFalse())
 	if trigger.Invalid && s.Exits() {
 		s.Violate(Wrong(survives.And(rule), expected+", and goes on", "the connection ended"+s.programSays(),
 			s.Latest(), trigger))
+	}
+}
+
+// needReader skips the check unless a device responds to a further message. It may have gone to sleep before the
+// packet under test arrived.
+func (s *Server) needReader() {
+	if !s.responds() {
+		s.End(record.Skip, "nothing shows that the device read the packet: it did not respond to a further message")
 	}
 }
 
