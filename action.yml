@@ -1,17 +1,17 @@
 name: mqttcheck
-description: Test an MQTT broker against the MQTT 3.1.1 and 5.0 specifications
+description: Test an MQTT broker or client against the MQTT 3.1.1 and 5.0 specifications
 branding: {icon: check-circle, color: blue}
 
 inputs:
   command:
-    description: The command of mqttcheck, which is run, fuzz or soak.
+    description: The command of mqttcheck, which is run, fuzz, soak or client.
     default: run
   url:
-    description: Address of the broker, such as mqtt://localhost:1883. Give this or config.
+    description: Address of the broker, such as mqtt://localhost:1883. Give this or config, except for client.
   config:
     description: Target file that describes the broker. Without the input url it must have the address.
   start:
-    description: Command that runs the broker in the foreground.
+    description: Command that runs the broker, or for client the echo client, in the foreground.
   baseline:
     description: File that --write-baseline has recorded. Only a regression since then fails the step.
   args:
@@ -49,7 +49,7 @@ runs:
         ACTION_REF: ${{ github.action_ref }}
         INPUT_VERSION: ${{ inputs.version }}
         INPUT_RELEASES: ${{ inputs.releases }}
-    - name: Test the broker
+    - name: Run mqttcheck
       id: run
       shell: bash
       run: bash "$GITHUB_ACTION_PATH/packaging/run.sh"

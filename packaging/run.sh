@@ -7,9 +7,15 @@ fail() {
   exit 2
 }
 
-[[ -n ${INPUT_URL:-}${INPUT_CONFIG:-}${MQTTCHECK_URL:-} ]] || fail "give the input url or config"
 command=${INPUT_COMMAND:-run}
-[[ $command =~ ^(run|fuzz|soak)$ ]] || fail "the input command must be run, fuzz or soak"
+[[ $command =~ ^(run|fuzz|soak|client)$ ]] || fail "the input command must be run, fuzz, soak or client"
+if [[ $command == client ]]; then
+  [[ -z ${INPUT_URL:-}${INPUT_CONFIG:-} ]] || fail "the command client takes no input url or config: give the input start"
+  embedded="the embedded reference client was tested: give the input start, or --listen in args"
+else
+  [[ -n ${INPUT_URL:-}${INPUT_CONFIG:-}${MQTTCHECK_URL:-} ]] || fail "give the input url or config"
+  embedded="the embedded reference broker was tested: give the input url or a target file with url, and no --defect or --policy"
+fi
 out=${INPUT_OUT:-mqttcheck-out}
 [[ $out != *[$'\r\n']* ]] || fail "the input out has a line break"
 
@@ -31,11 +37,11 @@ rm -f -- "$out"/{result.json,report.html,report.md,junit.xml} # of an earlier st
 status=0
 mqttcheck "$command" "${args[@]}" || status=$?
 
-# The step must never pass for mqttcheck's own broker. Earlier releases test that one if a target
+# The step must never pass for mqttcheck's own broker or client. Earlier releases test that broker if a target
 # file has no address, and all do with --defect or --policy.
 if grep -qs '^ *"embedded": true' "$out/result.json"; then
   echo "exit-code=2" >>"$GITHUB_OUTPUT"
-  fail "the embedded reference broker was tested: give the input url or a target file with url, and no --defect or --policy"
+  fail "$embedded"
 fi
 
 echo "exit-code=$status" >>"$GITHUB_OUTPUT"
