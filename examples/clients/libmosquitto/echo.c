@@ -8,8 +8,15 @@
 #include <string.h>
 #include <unistd.h>
 
+// The will, the login and this filter are not part of the echo. They let mqttcheck validate more kinds of packets.
+#define LEVEL "/a-long-level-that-helps-to-exceed-127-bytes"
+#define LONG_FILTER "extra" LEVEL LEVEL LEVEL "/+"
+
 static void subscribe(struct mosquitto *client, void *context, int reason) {
-    if (reason == 0) mosquitto_subscribe(client, NULL, "in/#", 2);
+    if (reason != 0) return;
+    mosquitto_subscribe(client, NULL, "in/#", 2);
+    mosquitto_subscribe(client, NULL, LONG_FILTER, 0);
+    mosquitto_unsubscribe(client, NULL, LONG_FILTER);
 }
 
 static void echo(struct mosquitto *client, void *context, const struct mosquitto_message *message) {
@@ -43,6 +50,8 @@ int main(int argc, char **argv) {
     if (strcmp(scheme, "mqtts") == 0) { // with MOSQ_OPT_TLS_USE_OS_CERTS alone, version 2.0.11 cannot reconnect
         mosquitto_tls_set(client, getenv("SSL_CERT_FILE"), "/etc/ssl/certs", NULL, NULL, NULL);
     }
+    mosquitto_will_set(client, "status/echo", strlen("offline"), "offline", 1, false);
+    mosquitto_username_pw_set(client, "example-user", "example-password");
     mosquitto_connect_callback_set(client, subscribe);
     mosquitto_message_callback_set(client, echo);
 

@@ -7,8 +7,14 @@
 #include <string.h>
 #include <unistd.h>
 
+// The will, the login and this filter are not part of the echo. They let mqttcheck validate more kinds of packets.
+#define LEVEL "/a-long-level-that-helps-to-exceed-127-bytes"
+#define LONG_FILTER "extra" LEVEL LEVEL LEVEL "/+"
+
 static void subscribe(void *client, char *cause) {
     MQTTAsync_subscribe(client, "in/#", 2, NULL);
+    MQTTAsync_subscribe(client, LONG_FILTER, 0, NULL);
+    MQTTAsync_unsubscribe(client, LONG_FILTER, NULL);
 }
 
 static int echo(void *client, char *in, int length, MQTTAsync_message *message) {
@@ -39,6 +45,13 @@ int main(int argc, char **argv) {
         MQTTProperties_add(&properties, &expiry);
         connect.connectProperties = &properties;
     }
+    MQTTAsync_willOptions will = MQTTAsync_willOptions_initializer;
+    will.topicName = "status/echo";
+    will.message = "offline";
+    will.qos = 1;
+    connect.will = &will;
+    connect.username = "example-user";
+    connect.password = "example-password";
     connect.cleansession = connect.cleanstart = 0;
     connect.keepAliveInterval = atoi(argv[3]);
     connect.automaticReconnect = 1;

@@ -16,6 +16,9 @@ import (
 	"github.com/eclipse/paho.golang/paho"
 )
 
+// The will, the login and this filter are not part of the echo. They let mqttcheck validate more kinds of packets.
+var longFilter = "extra/" + strings.Repeat("x", 130) + "/+"
+
 func main() {
 	if len(os.Args) != 4 {
 		log.Fatal("usage: echo URL VERSION KEEPALIVE")
@@ -37,10 +40,17 @@ func main() {
 		ServerUrls:            []*url.URL{server},
 		KeepAlive:             uint16(keepAlive),
 		SessionExpiryInterval: 3600, // Clean Start is 0 by default
+		WillMessage:           &paho.WillMessage{Topic: "status/echo", Payload: []byte("offline"), QoS: 1},
+		ConnectUsername:       "example-user",
+		ConnectPassword:       []byte("example-password"),
 		ReconnectBackoff:      autopaho.NewConstantBackoff(100 * time.Millisecond),
 		OnConnectError:        func(err error) { log.Print(err) },
 		OnConnectionUp: func(c *autopaho.ConnectionManager, _ *paho.Connack) {
-			go c.Subscribe(ctx, &paho.Subscribe{Subscriptions: []paho.SubscribeOptions{{Topic: "in/#", QoS: 2}}})
+			go func() {
+				c.Subscribe(ctx, &paho.Subscribe{Subscriptions: []paho.SubscribeOptions{{Topic: "in/#", QoS: 2}}})
+				c.Subscribe(ctx, &paho.Subscribe{Subscriptions: []paho.SubscribeOptions{{Topic: longFilter}}})
+				c.Unsubscribe(ctx, &paho.Unsubscribe{Topics: []string{longFilter}})
+			}()
 		},
 		ClientConfig: paho.ClientConfig{
 			ClientID:          "echo",

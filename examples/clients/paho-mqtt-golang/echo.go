@@ -13,6 +13,9 @@ import (
 	mqtt "github.com/eclipse/paho.mqtt.golang"
 )
 
+// The will, the login and this filter are not part of the echo. They let mqttcheck validate more kinds of packets.
+var longFilter = "extra/" + strings.Repeat("x", 130) + "/+"
+
 func main() {
 	if len(os.Args) != 4 {
 		log.Fatal("usage: echo URL VERSION KEEPALIVE")
@@ -33,11 +36,18 @@ func main() {
 		SetProtocolVersion(4).
 		SetClientID("echo").
 		SetCleanSession(false).
-		SetKeepAlive(time.Duration(keepAlive) * time.Second).
-		SetMaxReconnectInterval(100 * time.Millisecond).
+		SetKeepAlive(time.Duration(keepAlive)*time.Second).
+		SetMaxReconnectInterval(100*time.Millisecond).
 		SetConnectRetry(true).
-		SetConnectRetryInterval(100 * time.Millisecond).
-		SetOnConnectHandler(func(c mqtt.Client) { c.Subscribe("in/#", 2, nil) }).
+		SetConnectRetryInterval(100*time.Millisecond).
+		SetWill("status/echo", "offline", 1, false).
+		SetUsername("example-user").
+		SetPassword("example-password").
+		SetOnConnectHandler(func(c mqtt.Client) {
+			c.Subscribe("in/#", 2, nil)
+			c.Subscribe(longFilter, 0, nil)
+			c.Unsubscribe(longFilter)
+		}).
 		SetDefaultPublishHandler(func(_ mqtt.Client, m mqtt.Message) { received <- m }))
 	client.Connect()
 

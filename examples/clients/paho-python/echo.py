@@ -9,10 +9,15 @@ import paho.mqtt.client as mqtt
 from paho.mqtt.packettypes import PacketTypes
 from paho.mqtt.properties import Properties
 
+# The will, the login and this filter are not part of the echo. They let mqttcheck validate more kinds of packets.
+LONG_FILTER = "extra/" + "x" * 130 + "/+"
+
 
 def subscribe(client, userdata, flags, reason, properties=None):
     if reason == 0:
         client.subscribe("in/#", qos=2)
+        client.subscribe(LONG_FILTER)
+        client.unsubscribe(LONG_FILTER)
 
 
 def echo(client, userdata, message):
@@ -39,6 +44,8 @@ else:
 
 if url.scheme in ("mqtts", "wss"):
     client.tls_set()
+client.will_set("status/echo", "offline", qos=1)
+client.username_pw_set("example-user", "example-password")
 client.on_connect = subscribe
 client.on_message = echo
 client.reconnect_delay_set(0.1, 0.1)
