@@ -495,7 +495,7 @@ func (e evidence) fixed(k Known) bool {
 	}
 	id, s := k.id(), e.statements[k.Statement]
 	_, scenario := checkid.FamilySpec(id)
-	// An entry does not say at which depth its scenario failed. The checks of a client have no depths.
+	// An entry does not say at which depth its scenario failed. A client has no scenarios.
 	deepest := e.Run.Depth == "deep" || e.subject().IsClient()
 	playedAll := e.whole() && deepest && e.Run.Scenarios.Unplayed+e.Run.Scenarios.Skipped == 0
 	covered := k.covered(checksByKey(s))

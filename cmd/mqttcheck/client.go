@@ -69,6 +69,7 @@ func (a *app) clientCommand() *cobra.Command {
 	flags.StringVar(&f.key, "key", "", "the private key of --cert, from the PEM `FILE`")
 	flags.StringSliceVarP(&f.Versions, "protocol-version", "V", nil, "`VERSIONS` to check: 3.1.1, 5 (default: both)")
 	flags.StringArrayVar(&f.Skip, "skip", nil, "skip the checks that `SELECTOR` matches (can be repeated)")
+	flags.StringVar((*string)(&f.Depth), "depth", string(probe.DepthDefault), "`DEPTH` of the run: quick skips checks that wait or provoke, deep adds heavy traffic and a long wait")
 	flags.DurationVar(&f.MaxTime, "max-time", 10*time.Minute, "end the run after `D`")
 	flags.IntVar(&f.Procs, "procs", 0, "run at most `N` programs at a time (default: 8)")
 	flags.DurationVar(&f.Timeout, "timeout", probe.DefaultTimeout, "wait `D` for an expected packet")
@@ -81,7 +82,7 @@ func (a *app) clientCommand() *cobra.Command {
 	f.out.add(flags)
 	settings.Declare(flags, settings.Secret, "start")
 	settings.Declare(flags, settings.Shown, "protocol-version", "skip", "procs", "max-time", "name", "list-defects", "list-policies")
-	settings.Declare(flags, settings.Repeated, "start-timeout", "listen", "transport", "cert", "key", "timeout", "strict", "defect", "policy")
+	settings.Declare(flags, settings.Repeated, "start-timeout", "listen", "transport", "cert", "key", "depth", "timeout", "strict", "defect", "policy")
 	return cmd
 }
 

@@ -19,13 +19,15 @@ type Defect struct {
 	Policies map[string]string
 	// WebSocket is true if the defect shows only over WebSocket.
 	WebSocket bool
+	// Deep is true if the defect shows only with --depth deep.
+	Deep bool
 }
 
 // Defects returns all defects.
 func Defects() []Defect {
 	list := make([]Defect, len(defects))
 	for i, d := range defects {
-		list[i] = Defect{d.name, d.summary, d.keys(), d.policies(), d.webSocket}
+		list[i] = Defect{d.name, d.summary, d.keys(), d.policies(), d.webSocket, d.deep}
 	}
 	return list
 }
@@ -33,6 +35,7 @@ func Defects() []Defect {
 var defects = slices.Concat(
 	connectDefects, formatDefects, subscribeDefects, validationDefects, streamDefects, closeDefects,
 	receiverDefects, senderDefects, retransmissionDefects, sessionDefects, limitDefects, keepAliveDefects,
+	contentDefects, intoleranceDefects, enduranceDefects,
 )
 
 // defect is a row of the tables in the files defects_*.go.
@@ -41,6 +44,7 @@ type defect struct {
 	v5, v311      string // the IDs of the violated statements, separated by spaces
 	needs         string // NAME=VALUE of each policy, separated by spaces
 	webSocket     bool
+	deep          bool
 	apply         injection
 }
 

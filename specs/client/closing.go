@@ -171,15 +171,20 @@ func subackWithFlags(s *server) event {
 	connect := s.Accept()
 	s.Hold(wire.SUBSCRIBE)
 	s.Admit(false)
-	request, ok := s.Await(connect, 3*s.Timeout, testserver.Is(wire.SUBSCRIBE))
-	if !ok {
-		s.NeedConnection()
-		s.GiveUp("the client did not subscribe")
-	}
-	subscribe := request.Packet.(wire.Subscribe)
+	subscribe := awaitSubscribe(s, connect)
 	suback := wire.Suback{ID: subscribe.ID}
 	for _, subscription := range subscribe.Subscriptions {
 		suback.Codes = append(suback.Codes, subscription.QoS)
 	}
 	return s.SendInvalid(wire.Frame{Type: wire.SUBACK, Flags: 2, Body: wire.Body(suback.Append(nil, s.Version))})
+}
+
+// awaitSubscribe returns the first SUBSCRIBE after a CONNECT.
+func awaitSubscribe(s *server, connect event) wire.Subscribe {
+	request, ok := s.Await(connect, 3*s.Timeout, testserver.Is(wire.SUBSCRIBE))
+	if !ok {
+		s.NeedConnection()
+		s.GiveUp("the client did not subscribe")
+	}
+	return request.Packet.(wire.Subscribe)
 }

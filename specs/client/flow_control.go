@@ -34,7 +34,8 @@ func flowControl(c suite) {
 	}
 
 	It("retransmits within a Receive Maximum that is lower than before", c.id("4.9/lower-maximum-on-resume"),
-		c.cites(judge.ReceiveMaximumOnResume), needs(testserver.Echoes(1), testserver.NeedsSession), provoking,
+		c.cites(judge.ReceiveMaximumOnResume, resendsPublish[1]),
+		needs(testserver.Echoes(1), testserver.NeedsSession), provoking,
 		c.play(func(s *server) {
 			inFlight(s, 1)
 			s.Offer(1, 2)
@@ -42,6 +43,7 @@ func flowControl(c suite) {
 			connack := s.Resume(withheld, receiveMaximum(1))
 			s.Await(connack, s.Timeout, testserver.Is(wire.PUBLISH))
 			s.Watch(s.Timeout / 4)
+			finishExchanges(s, connack)
 		}))
 
 	It("sends PUBREL while its send quota is used up", c.id("4.9/pubrel-without-quota"), c.cites(answersWithoutQuota),

@@ -52,8 +52,7 @@ func framing(c suite) {
 func longMessage(s *server, more int) (m wire.Publish, fits bool) {
 	m = s.NewMessage(min(1, s.Profile.Granted))
 	m.Payload += strings.Repeat(testserver.Padding, max(more, 0))
-	limit, limited := s.Asked().Properties.First(wire.MaximumPacketSize)
-	return m, !limited || len(m.Append(nil, s.Version)) <= int(limit.Int)
+	return m, s.Fits(m)
 }
 
 // writeLengths has the client echo messages of chosen sizes, for as long as it does so.

@@ -9,8 +9,12 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/internal/engine/testserver"
 	judge "github.com/mqttcheck/mqttcheck/internal/verdict/clientjudge"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
+
+// The application may have dropped the message, and no statement obliges a client to publish.
+var forgetsSizeLimit = judge.Should("keeps-maximum-packet-size", "", "MQTT-3.2.2-15")
 
 // limits announces a limit in CONNACK, and then sends a message whose echo would exceed it. The client may drop
 // or change the echo, or close the connection.
@@ -43,6 +47,10 @@ func limits(c suite) {
 			tempt(s, m)
 		}))
 
+	It("forgets the Maximum Packet Size of an earlier connection", c.id("3.2.2/maximum-packet-size-on-reconnect"),
+		c.cites(forgetsSizeLimit), needs(testserver.NeedsEcho, testserver.NeedsReconnect), provoking,
+		c.play(echoAfterSizeLimit))
+
 	It("leaves optional properties out of packets that would be too large", c.id("3.4/optional-properties"),
 		c.watches(judge.LeftOut(wire.PUBACK, wire.PUBREC, wire.PUBREL, wire.PUBCOMP, wire.DISCONNECT)...),
 		needs(testserver.Receives(1), testserver.NeedsReconnect), provoking, c.play(optionalProperties))
@@ -72,6 +80,25 @@ func tempt(s *server, m wire.Publish) {
 		delivery := s.Send(m)
 		s.Await(delivery, s.Timeout, testserver.Carries(delivery))
 	}
+}
+
+// echoAfterSizeLimit has the client echo a message of one size before and after a connection with a lower limit.
+func echoAfterSizeLimit(s *server) {
+	const limit = 64
+	s.Connect()
+	control, fits := longMessage(s, limit)
+	if !fits || !isEchoed(s, s.Send(control)) {
+		s.End(record.Unsupported, "the client does not echo a message of more than %d bytes", limit)
+	}
+	s.Settle()
+	s.Cut()
+	limited := s.Connect(number(wire.MaximumPacketSize, limit))
+	s.Cut()
+	unlimited := s.Connect()
+	m, _ := longMessage(s, limit-1) // its number may have a digit more
+	delivery := s.Send(m)
+	s.Sync()
+	needEcho(s, forgetsSizeLimit, "a CONNACK without a Maximum Packet Size sets no limit", delivery, limited, unlimited)
 }
 
 // optionalProperties lets the client show which of its packets have a Reason String or User Properties, and then

@@ -18,6 +18,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/reference/client"
 	"github.com/mqttcheck/mqttcheck/reports"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/runner"
 )
 
@@ -88,6 +89,14 @@ func exchange(r reports.Result, s reports.Statement, c reports.Check) string {
 func expectNoAccusation(t *testing.T, transport string, policies map[string]string) {
 	t.Helper()
 	result := run(t, runner.ClientConfig{Transport: transport}, nil, policies)
+	expectNoFinding(t, result, policies)
+	if result.Summary.ByVerdict.Pass < 80 {
+		t.Errorf("only %d statements passed", result.Summary.ByVerdict.Pass)
+	}
+}
+
+func expectNoFinding(t *testing.T, result reports.Result, policies map[string]string) {
+	t.Helper()
 	each(result, func(s reports.Statement, c reports.Check) {
 		if slices.Contains([]reports.Verdict{reports.Fail, reports.Warn, reports.Inconclusive, reports.Error}, c.Verdict) {
 			t.Errorf("%v: %s", policies, exchange(result, s, c))
@@ -95,9 +104,6 @@ func expectNoAccusation(t *testing.T, transport string, policies map[string]stri
 	})
 	for _, f := range result.Findings {
 		t.Errorf("%v: %s", policies, f.Title)
-	}
-	if result.Summary.ByVerdict.Pass < 80 {
-		t.Errorf("only %d statements passed", result.Summary.ByVerdict.Pass)
 	}
 }
 
@@ -130,6 +136,38 @@ func TestClientPoliciesAreNoFailure_Integration(t *testing.T) {
 		}
 		if sampled(seed) {
 			t.Run(fmt.Sprint("mixed-", seed), func(t *testing.T) { expectNoAccusation(t, "tcp", policies) })
+		}
+	}
+}
+
+// The deep checks are costly, so one run has a value of each policy. The policies that make a deep check unsupported
+// have runs of their own.
+func TestClientPoliciesAreNoFailureInDeepChecks_Integration(t *testing.T) {
+	tier.Integration(t)
+	c := runner.ClientConfig{Depth: probe.DepthDeep}
+	for _, check := range checks(t) {
+		if check.Deep {
+			c.Select = append(c.Select, check.ID)
+		}
+	}
+	combined := map[int]map[string]string{} // by the index of the values
+	var runs []map[string]string
+	for _, p := range client.Policies() {
+		for i, value := range p.Values {
+			if i > 0 && (p.Name == "window" || p.Name == "highest-qos") {
+				runs = append(runs, map[string]string{p.Name: value})
+				continue
+			}
+			if combined[i] == nil {
+				combined[i] = map[string]string{}
+				runs = append(runs, combined[i])
+			}
+			combined[i][p.Name] = value
+		}
+	}
+	for i, policies := range runs {
+		if sampled(i) {
+			t.Run(fmt.Sprint(i), func(t *testing.T) { expectNoFinding(t, run(t, c, nil, policies), policies) })
 		}
 	}
 }
@@ -176,6 +214,9 @@ func expectCaught(t *testing.T, d client.Defect) reports.Result {
 	c := runner.ClientConfig{Versions: slices.Sorted(maps.Keys(subjects))}
 	if d.WebSocket {
 		c.Transport = "ws"
+	}
+	if d.Deep {
+		c.Depth = probe.DepthDeep
 	}
 	result := run(t, c, []string{d.Name}, nil)
 	reported := map[string]bool{}

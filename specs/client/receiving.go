@@ -25,6 +25,8 @@ var (
 	acceptsAliases    = judge.Must("rejects-topic-alias", "", "MQTT-3.3.2-10")
 	forgetsAliases    = judge.Must("keeps-topic-aliases", "", "MQTT-3.3.2-7")
 
+	resolvesAliases = judge.Should("drops-message-with-topic-alias", "", "MQTT-3.3.2-10")
+
 	// reusable is indexed by QoS.
 	reusable = [3]rule{
 		1: judge.Should("drops-message-with-reused-identifier", "MQTT-4.3.2-2", "MQTT-4.3.2-5"),
@@ -193,14 +195,25 @@ func receiveAliases(s *server) {
 	s.Connect(number(wire.TopicAliasMaximum, 0xffff)) // an application may copy the alias into its echo
 	s.Deliver(s.NewMessage(1))
 	s.MustAccept(acceptsAliases, "the client accepts each Topic Alias up to its Topic Alias Maximum")
+	var deliveries []event
 	for _, alias := range []uint32{1, s.Profile.AliasMaximum} {
 		set, use := s.NewMessage(1), s.NewMessage(1)
 		set.Properties = wire.Properties{number(wire.TopicAlias, alias)}
 		use.Properties, use.Topic = set.Properties, ""
 		for _, m := range []wire.Publish{set, use} {
 			s.Settle()
-			s.AcknowledgedUnder(acceptsAliases, s.Send(m))
+			delivery := s.Send(m)
+			s.AcknowledgedUnder(acceptsAliases, delivery)
+			deliveries = append(deliveries, delivery)
 		}
+	}
+	if !s.Profile.Echoes {
+		return
+	}
+	s.MayClose()
+	s.Sync()
+	for _, delivery := range deliveries {
+		needEcho(s, resolvesAliases, "the application gets a message under the Topic Name of its Topic Alias", delivery)
 	}
 }
 

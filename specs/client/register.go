@@ -31,8 +31,8 @@ type (
 
 // sections register the checks.
 var sections = []func(suite){
-	firstConnection, formats, receiving, framing, sending, flowControl, limits,
-	receivingAcrossCuts, sendingAcrossCuts, keepAlive, closing,
+	firstConnection, formats, receiving, framing, payloads, sending, flowControl, limits,
+	receivingAcrossCuts, sendingAcrossCuts, keepAlive, variations, endurance, closing,
 }
 
 func init() { testserver.RegisterChecks = register }
@@ -84,6 +84,9 @@ func needs(list ...testserver.Need) (labels Labels) {
 
 // timing marks a check that waits for several seconds, so that it begins early.
 var timing = Label(label.Timing)
+
+// deep marks a check that runs only with --depth deep.
+var deep = Label(label.Deep)
 
 // provoking marks a check that a device meets last. After an invalid packet or an error it may not come back, and
 // some libraries keep a limit of CONNACK for all later connections.

@@ -113,10 +113,15 @@ func pubrelDebt(s *server, r rule, publish event, code byte) testserver.Debt {
 	if early := s.Sent(publish, testserver.Acknowledges(wire.PUBREL, publish)); len(early) > 0 {
 		s.GiveUp("the client sent PUBREL before PUBREC")
 	}
+	return owedPubrel(r, publish, s.Answer(publish, code))
+}
+
+// owedPubrel returns the duty to send PUBREL for a PUBLISH that the server has answered.
+func owedPubrel(r rule, publish event, pubrec ...event) testserver.Debt {
 	return testserver.Debt{
 		Rule: r, Expected: "the client answers a successful PUBREC with PUBREL",
 		Packet:   testserver.Awaited{Type: wire.PUBREL}.ForID(testserver.ID(publish)),
 		Match:    testserver.Acknowledges(wire.PUBREL, publish),
-		Triggers: []event{publish, s.Answer(publish, code)},
+		Triggers: append([]event{publish}, pubrec...),
 	}
 }

@@ -72,8 +72,9 @@ func sendingAcrossCuts(c suite) {
 			inFlight(s, 1)
 			s.Offer(1, 2)
 			s.Cut()
-			s.Resume(withheld)
+			connack := s.Resume(withheld)
 			s.Offer(1, 5)
+			finishExchanges(s, connack)
 		}))
 
 	It("keeps an unacknowledged message through a reconnect that fails", c.id("4.4/send/after-failed-reconnect"),
@@ -90,8 +91,7 @@ func sendingAcrossCuts(c suite) {
 			s.Offer(1, 1)
 			s.Offer(2, 1)
 			s.Cut()
-			s.Resume(withheld)
-			s.Watch(s.Timeout / 2)
+			finishExchanges(s, s.Resume(withheld))
 		}))
 
 	if c.v5() { // MQTT 3.1.1 does not forbid this retransmission
@@ -120,12 +120,9 @@ func sendingCutAt(c suite, qos byte) {
 	It(fmt.Sprintf("retransmits QoS %d messages in their original order", qos),
 		c.id(fmt.Sprintf("4.6/resend-order/qos%d", qos)),
 		c.cites(judge.ResendOrder), session, echo, c.play(func(s *server) {
-			several := severalInFlight(s, qos)
+			severalInFlight(s, qos)
 			s.Cut()
-			connack := s.Resume(nil)
-			for _, publish := range several {
-				s.Collect(resendDebt(s, resendsPublish[qos], publish, connack, testserver.Awaited{Type: wire.PUBLISH}))
-			}
+			finishExchanges(s, s.Resume(nil))
 		}))
 
 	It(fmt.Sprintf("drops an unacknowledged QoS %d message if the server has lost the Session", qos),
@@ -172,6 +169,22 @@ func resendDebt(s *server, r rule, publish, connack event, packet testserver.Awa
 		Rule: r, Expected: "the client retransmits an unacknowledged " + packet.String() + " when it resumes its Session",
 		Packet: packet.ForID(id), Match: continues,
 		Triggers: []event{publish, connack}, Wait: 2 * s.Timeout,
+	}
+}
+
+// finishExchanges stops withholding answers, and collects all that the client owes for the echoes that it sent before
+// it resumed its Session. None of those echoes may have had an answer.
+func finishExchanges(s *server, connack event) {
+	unanswered := s.Sent(event{}, func(e event) bool {
+		return e.Conn < connack.Conn && s.IsEcho(e) && testserver.Message(e).QoS > 0
+	})
+	s.Release()
+	for _, publish := range unanswered {
+		qos := testserver.Message(publish).QoS
+		again := s.Collect(resendDebt(s, resendsPublish[qos], publish, connack, testserver.Awaited{Type: wire.PUBLISH}))
+		if qos == 2 && again.Type() == wire.PUBLISH {
+			s.Collect(owedPubrel(sendsPubrel, again))
+		}
 	}
 }
 

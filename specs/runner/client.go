@@ -19,6 +19,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/verdict/gate"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/reports"
+	"github.com/mqttcheck/mqttcheck/specs/probe"
 )
 
 // RunClient tests an MQTT client, writes the reports and returns the result. It is the engine of
@@ -166,6 +167,9 @@ func (p clientPlan) clientInfo(out scheduler.ClientOutcome) reports.RunInfo {
 		},
 		Broker:       reports.Broker{Name: p.Name, Offered: map[string]bool{}},
 		BaselineFile: p.Baseline, Known: p.known,
+	}
+	if p.Depth != probe.DepthDefault { // a client's result without a depth has the default
+		info.Depth = string(p.Depth)
 	}
 	*record.In(&info) = out.Record
 	for version, c := range out.Contacts {

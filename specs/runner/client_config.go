@@ -39,6 +39,7 @@ type ClientConfig struct {
 
 	// The following fields mean what they do in [Config].
 	Versions, Select, Skip []string
+	Depth                  probe.Depth
 	Strict                 bool
 	Baseline               string
 	MaxTime                time.Duration // default: 10 minutes
@@ -69,8 +70,8 @@ type clientPlan struct {
 
 func newClientPlan(c ClientConfig) (clientPlan, error) {
 	p := clientPlan{plan: plan{Config: Config{
-		Name: c.Name, Versions: c.Versions, Select: c.Select, Skip: c.Skip, Depth: probe.DepthDefault, Strict: c.Strict,
-		Baseline: c.Baseline, MaxTime: c.MaxTime, Procs: c.Procs, Timeout: cmp.Or(c.Timeout, probe.DefaultTimeout),
+		Name: c.Name, Versions: c.Versions, Select: c.Select, Skip: c.Skip, Strict: c.Strict,
+		Depth: cmp.Or(c.Depth, probe.DepthDefault), Baseline: c.Baseline, MaxTime: c.MaxTime, Procs: c.Procs, Timeout: cmp.Or(c.Timeout, probe.DefaultTimeout),
 		Reports: c.Reports, Origin: c.Origin,
 	}}}
 	network.Set(&p.target, network.Of(&c))

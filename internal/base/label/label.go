@@ -4,6 +4,9 @@ package label
 // Timing is for a check that waits for time to pass.
 const Timing = "timing"
 
+// Deep is for a check that runs only at the greatest depth.
+const Deep = "deep"
+
 // Disruptive is for a check that can stall or end the broker or the client under test.
 const Disruptive = "disruptive"
 

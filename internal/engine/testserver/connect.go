@@ -170,11 +170,16 @@ func (s *Server) Connect(properties ...wire.Property) Event {
 // Resume accepts a reconnection with Session Present 1, and returns the CONNACK. The client's packets of the held
 // types get no answer.
 func (s *Server) Resume(held []wire.Type, properties ...wire.Property) Event {
-	s.acceptSession()
-	s.Hold(held...)
-	connack := s.Admit(true, properties...)
+	connack := s.ResumeAtOnce(held, properties...)
 	s.Pause()
 	return connack
+}
+
+// ResumeAtOnce is Resume without the moment that the client gets after CONNACK.
+func (s *Server) ResumeAtOnce(held []wire.Type, properties ...wire.Property) Event {
+	s.acceptSession()
+	s.Hold(held...)
+	return s.Admit(true, properties...)
 }
 
 // Forget accepts a reconnection with Session Present 0, as a broker does that has lost the Session. It returns
@@ -209,5 +214,5 @@ func (s *Server) drop(kind clientjudge.Kind, text string) {
 	s.provocation.outage = s.provocation.outage || kind == clientjudge.ServerClosed
 	s.conn.Close()
 	s.conn, s.peer.left = nil, time.Now()
-	s.record(Event{Kind: kind, Text: text})
+	s.closed = s.record(Event{Kind: kind, Text: text})
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/base/network"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/listener"
 	"github.com/mqttcheck/mqttcheck/internal/proc"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/clientjudge"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -104,11 +105,23 @@ type peerState struct {
 	subscriptions []wire.Subscription
 	former        []wire.Subscription // those of its previous Session
 	lastID        uint16              // the highest Packet Identifier of the server
+	payloads      map[string]bool     // of the server's messages in earlier checks, which a device may still echo
 	secrets       []string            // its credentials
 	accepted      int64               // the listener's count at the latest CONNECT
 	obstacle      string              // why a connection since then was not taken
 	waiting       *arrival            // a connection that is left to the next check
 	opening       *listener.Conn      // a connection whose first packet is not complete
+}
+
+func (p *peerState) rememberPayloads(events []Event) {
+	if p.payloads == nil {
+		p.payloads = map[string]bool{}
+	}
+	for _, e := range events {
+		if e.Kind == clientjudge.FromServer && e.Type() == wire.PUBLISH {
+			p.payloads[Message(e).Payload] = true
+		}
+	}
 }
 
 // Close ends the listening.

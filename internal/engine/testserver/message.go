@@ -51,10 +51,14 @@ func (s *Server) NewMessage(qos byte) wire.Publish {
 	s.messages++
 	m := wire.Publish{QoS: qos, Topic: s.topic(), Payload: fmt.Sprintf("m%d-%s", s.messages, s.token)}
 	if qos > 0 {
-		s.peer.lastID = s.peer.lastID%0xffff + 1
-		m.ID = s.peer.lastID
+		m.ID = s.newID()
 	}
 	return m
+}
+
+func (s *Server) newID() uint16 {
+	s.peer.lastID = s.peer.lastID%0xffff + 1
+	return s.peer.lastID
 }
 
 func (s *Server) sentinel(qos byte) wire.Publish {

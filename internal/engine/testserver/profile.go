@@ -28,6 +28,7 @@ type Profile struct {
 	Granted       byte // the QoS of its subscription
 	CompletesQoS2 bool // in one direction at least
 	Echoes        bool
+	EchoesOnOut   bool    // the topic of its echo is that of the contract
 	EchoesAt      [3]bool // by QoS: it republishes a message at the same QoS
 	PublishesAt   [3]bool // by QoS: it publishes messages of its own
 	Persistent    bool    // it asks for a Session that outlasts the connection
@@ -145,6 +146,7 @@ func (s *Server) measureEcho(p *Profile) {
 	for qos, delivery := range deliveries {
 		for _, echo := range s.Echoes(delivery) {
 			p.Echoes, p.EchoesAt[qos] = true, Message(echo).QoS == byte(qos)
+			p.EchoesOnOut = Message(echo).Topic == clientjudge.EchoTopic(echoTopic)
 		}
 	}
 }

@@ -26,10 +26,13 @@ func (s *Server) beforeSending() {
 // write needs no error: the reader reports the end of a connection, and a client that does not read gets no
 // further in its check.
 func (s *Server) write(packets ...wire.Packet) (events []Event) {
+	var raw []byte
 	for _, p := range packets {
-		events = append(events, s.recordSent(p, false))
+		e := s.recordSent(p, false)
+		events = append(events, e)
+		raw = append(raw, e.Raw...)
 	}
-	if s.conn.Write(wire.Bytes(s.Version, packets...)) != nil {
+	if s.conn.Write(raw) != nil {
 		s.conn.deaf = true
 	}
 	return events
@@ -40,7 +43,11 @@ func (s *Server) recordSent(p wire.Packet, invalid bool) Event {
 		s.conn.incoming[message.ID] = true
 	}
 	s.provocation.invalid = s.provocation.invalid || invalid
-	s.lastSent = s.record(Event{Kind: clientjudge.FromServer, Raw: p.Append(nil, s.Version), Packet: p, Invalid: invalid})
+	raw, varied := s.encode(p)
+	s.lastSent = s.record(Event{Kind: clientjudge.FromServer, Raw: raw, Packet: p, Invalid: invalid})
+	if varied {
+		s.varied = s.lastSent
+	}
 	return s.lastSent
 }
 

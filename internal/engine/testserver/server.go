@@ -47,8 +47,12 @@ type Server struct {
 	opened      Event                  // the beginning of the latest connection
 	asked       wire.Connect           // its CONNECT
 	lastSent    Event                  // of the server
+	varied      Event                  // the latest packet that was sent in a form of UseForm
+	closed      Event                  // the end of the latest connection
 	mustAccept  *clientjudge.Violation // see MustAccept
 	mustRead    bool
+	mustSurvive bool               // see MustTolerate
+	forms       map[wire.Type]Form // see UseForm
 	provocation provocation
 	attempt     record.Attempt
 }
@@ -67,7 +71,9 @@ func (h *Host) Play(ctx context.Context, t Target, v wire.Version, steps func(*S
 		return record.Attempt{Outcomes: []record.Outcome{{Verdict: record.Error, Reason: "cannot listen: " + err.Error()}}}
 	}
 	defer s.cleanUp()
-	s.history = clientjudge.History{Version: v, EarlierID: s.peer.lastID}
+	s.history = clientjudge.History{
+		Version: v, EarlierID: s.peer.lastID, EarlierPayloads: s.peer.payloads, FollowsContract: t.Profile.EchoesOnOut,
+	}
 	s.until(func() { steps(s) })
 	s.attempt.Validation = clientjudge.Judge(s.history)
 	s.recordExit()
@@ -93,6 +99,9 @@ func (s *Server) cleanUp() {
 			s.Release()
 			s.await(s.Timeout, s.idle)
 		})
+	}
+	if s.Device() {
+		s.peer.rememberPayloads(s.history.Events)
 	}
 	if s.program != nil {
 		s.program.Stop()

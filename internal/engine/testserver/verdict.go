@@ -76,7 +76,8 @@ func triggerMarks(triggers []Event) (marks []wire.Mark) {
 // MustAccept says that what the server sends from now on is valid, and is a matter for the library alone. A client
 // that closes the connection then violates the rule.
 func (s *Server) MustAccept(rule clientjudge.Rule, expected string) {
-	s.mustAccept, s.mustRead = &clientjudge.Violation{Rule: rule, Expected: expected}, false
+	s.MayClose()
+	s.mustAccept = &clientjudge.Violation{Rule: rule, Expected: expected}
 }
 
 // MustRead is MustAccept for a test of the client's parser, where to stop responding is the violation too.
@@ -85,19 +86,31 @@ func (s *Server) MustRead(rule clientjudge.Rule, expected string) {
 	s.mustRead = true
 }
 
-// MayClose ends what MustAccept or MustRead has begun.
-func (s *Server) MayClose() { s.mustAccept, s.mustRead = nil, false }
+// MustTolerate is MustAccept for a variation of traffic that the client has handled in its usual form. An exit of
+// the program is then the violation too.
+func (s *Server) MustTolerate(rule clientjudge.Rule, expected string) {
+	s.MustAccept(rule, expected)
+	s.mustSurvive = true
+}
+
+// MayClose ends what MustAccept, MustRead or MustTolerate has begun.
+func (s *Server) MayClose() { s.mustAccept, s.mustRead, s.mustSurvive = nil, false, false }
 
 // NeedConnection ends the check if the client has none.
 func (s *Server) NeedConnection() {
 	if s.Connected() {
 		return
 	}
-	closed := s.Latest()
-	if s.Exits() || s.mustAccept == nil || closed.Kind != clientjudge.ClientClosed {
+	closed := s.closed
+	exitExplains := s.Exits() && !s.mustSurvive
+	if exitExplains || s.mustAccept == nil || closed.Kind != clientjudge.ClientClosed {
 		s.GiveUp("the client closed the connection before the check was complete")
 	}
-	x := Wrong(s.mustAccept.Rule, s.mustAccept.Expected, "the client closed the connection", closed, s.lastSent)
+	trigger := s.lastSent
+	if s.varied.ID != 0 {
+		trigger = s.varied
+	}
+	x := Wrong(s.mustAccept.Rule, s.mustAccept.Expected, "the client closed the connection", closed, trigger)
 	x.Absence = true // it may have had another reason
 	s.Violate(x)
 }

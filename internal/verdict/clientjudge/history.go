@@ -18,6 +18,10 @@ type History struct {
 	Events  []Event
 	// EarlierID is the highest Packet Identifier that the server gave this client before the history began.
 	EarlierID uint16
+	// EarlierPayloads are those that the server sent to this client before the history began.
+	EarlierPayloads map[string]bool
+	// FollowsContract tells that the client is known to republish a message on in/X to out/X, unchanged.
+	FollowsContract bool
 }
 
 // Kind is what happened in an Event.

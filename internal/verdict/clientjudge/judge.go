@@ -14,7 +14,7 @@ func Judge(h History) record.Validation {
 	j := &judge{
 		History: h, applied: map[string]bool{}, violated: map[Rule]bool{},
 		delivered: map[string]Event{}, deliveries: map[uint16]*delivery{}, flows: map[uint16]*flow{},
-		diagnosed: map[placed]bool{},
+		diagnosed: map[placed]bool{}, echoTopics: map[string]string{}, latestFor: map[string]Event{},
 	}
 	j.survey()
 	for _, j.event = range h.Events {
@@ -56,6 +56,8 @@ type judge struct {
 	discarded  discarded
 	oldAliases map[uint32]wire.EventID // those that earlier connections have set
 	diagnosed  map[placed]bool
+	echoTopics map[string]string // by payload: the topic on which its echo is due
+	latestFor  map[string]Event  // by the topic of its echo: the latest PUBLISH of the server
 }
 
 // connection is what holds for one Network Connection.
@@ -68,11 +70,12 @@ type connection struct {
 	provoked bool
 	answered bool // the client has acknowledged a delivery, and has therefore read CONNACK
 
-	aliases      map[uint32]wire.EventID
-	qos0         wire.EventID            // the latest delivery at QoS 0
-	lastAnswer   map[wire.Type]answering // by the type of the client's acknowledgement
-	lastResent   [3]*flow                // by QoS
-	acknowledged bool                    // the server has answered some PUBLISH
+	aliases       map[uint32]wire.EventID
+	serverAliases map[uint32]wire.EventID
+	qos0          wire.EventID            // the latest delivery at QoS 0
+	lastAnswer    map[wire.Type]answering // by the type of the client's acknowledgement
+	lastResent    [3]*flow                // by QoS
+	acknowledged  bool                    // the server has answered some PUBLISH
 }
 
 // answering is an acknowledgement of the client with the packet that it answers.
@@ -144,6 +147,7 @@ func (j *judge) opened() {
 	}
 	j.conn = connection{
 		webSocket: j.event.WebSocket, aliases: map[uint32]wire.EventID{}, lastAnswer: map[wire.Type]answering{},
+		serverAliases: map[uint32]wire.EventID{},
 	}
 	if j.conn.webSocket {
 		j.require(OffersMQTT, slices.Contains(j.event.Subprotocols, wire.Subprotocol),
@@ -158,6 +162,7 @@ func (j *judge) fromServer() {
 		j.accepted(p)
 	case wire.Publish:
 		j.deliver(p)
+		j.expectEcho(p)
 	case wire.Ack:
 		j.serverAcknowledges(p)
 	}
@@ -192,6 +197,7 @@ func (j *judge) fromClient() {
 		j.connecting(p)
 	case wire.Publish:
 		j.publishing(p)
+		j.echoing(p)
 	case wire.Ack:
 		j.acknowledging(p)
 	case wire.Subscribe:
