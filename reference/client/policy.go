@@ -41,7 +41,8 @@ var policies = []struct{ name, values, summary string }{
 	{"session-lost", "discard republish reconnect-clean keep",
 		"What the client does with its state on Session Present 0; in 5.0, keep acts as discard."},
 	{"retransmit", "on-reconnect on-timer", "Whether a 3.1.1 client also retransmits after 1 s on a live connection."},
-	{"ping", "half-interval full-interval", "After how much of the Keep Alive an idle client sends PINGREQ."},
+	{"ping", "half-interval full-interval often",
+		"After how much of the Keep Alive an idle client sends PINGREQ; often is a twentieth."},
 	{"reconnect-delay", "100ms 3s", "How long the client waits before it connects again."},
 	{"outgoing-aliases", "no yes", "Whether the client uses Topic Aliases where the server allows them."},
 	{"topic-alias-maximum", "4 0", "The Topic Alias Maximum of CONNECT."},
@@ -89,7 +90,7 @@ type policy struct {
 	republishLost, reconnectClean, keepLost         bool
 	alwaysSubscribe                                 bool
 	pipelineSubscribe, pipelineRetransmissions      bool
-	retransmitOnTimer, pingLate                     bool
+	retransmitOnTimer, pingLate, pingOften          bool
 	reconnectDelay                                  time.Duration
 	useAliases                                      bool
 	aliasMaximum, receiveMaximum                    uint16 // 0 is not announced
@@ -134,6 +135,7 @@ func newPolicy(v packet.Version, chosen map[string]string) policy {
 		pipelineRetransmissions:    is("pipelining", "retransmissions"),
 		retransmitOnTimer:          !v5 && is("retransmit", "on-timer"),
 		pingLate:                   is("ping", "full-interval"),
+		pingOften:                  is("ping", "often"),
 		useAliases:                 is("outgoing-aliases", "yes"),
 		aliasMaximum:               uint16(number("topic-alias-maximum", 0)),
 		reasonString:               is("ack-properties", "reason-string", "both"),

@@ -55,6 +55,9 @@ func (c *connection) keepAliveTasks() (tasks []task) {
 	if c.policy.pingLate {
 		idle = c.keepAlive
 	}
+	if c.policy.pingOften { // [v5/3.1.2.10-ping-any-time] [v311/3.1.2.10-ping-any-time]
+		idle = c.keepAlive / 20
+	}
 	if !c.faults.withholdsPing.holds(c) { // [v5/MQTT-3.1.2-20] [v311/MQTT-3.1.2-23]
 		tasks = append(tasks, task{c.lastSent.Add(idle), c.ping})
 	}

@@ -171,3 +171,11 @@ func TestASmallSendBufferIsNoFaultOfTheParser(t *testing.T) {
 	r, _ := runLaunches(t, "v311/2.1/split-packet", true, launch{sendBuffer: 100})
 	expectCleanResult(t, r, nil)
 }
+
+func TestALimitOnThePayloadIsOnlyObserved(t *testing.T) {
+	r, _ := runLaunches(t, "v311/3.3.3/long-payloads", true, launch{sendBuffer: 1000})
+	expectCleanResult(t, r, nil)
+	if !observes(r, "v311/3.3.3-payload-limit") {
+		t.Errorf("the observations are %+v", r.Observations)
+	}
+}

@@ -303,3 +303,25 @@ func TestARuleIsUntestedUntilItsFeatureIsUsed(t *testing.T) {
 		}
 	}
 }
+
+func observes(r reports.Result, key string) bool {
+	return slices.ContainsFunc(r.Observations, func(o reports.Observation) bool { return o.Key == key })
+}
+
+func TestAFloodOfPingsIsObserved(t *testing.T) {
+	c := runner.ClientConfig{Select: []string{"v5/4.4/long-wait"}, Depth: probe.DepthDeep}
+	for value, want := range map[string]bool{"half-interval": false, "often": true} {
+		result := run(t, c, nil, map[string]string{"ping": value})
+		if got := observes(result, "v5/3.1.2.10-ping-rate"); got != want || len(result.Findings) > 0 {
+			t.Errorf("ping=%s: got %+v and the findings %+v", value, result.Observations, result.Findings)
+		}
+	}
+}
+
+func TestAClientThatRetransmitsNothingDoesNotPassTheOrderOfRetransmissions(t *testing.T) {
+	const key = "v311/MQTT-4.6.0-1"
+	defects := []string{"no-qos1-retransmission", "no-qos2-retransmission"}
+	if got := verdictOf(run(t, runner.ClientConfig{Select: []string{key}}, defects, nil), key); got == reports.Pass {
+		t.Errorf("%s passes", key)
+	}
+}

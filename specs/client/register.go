@@ -3,7 +3,7 @@
 //
 // A check cites the statements that it puts to the test, and watches those that depend on a feature which the
 // client may or may not use. Most checks only make the client act: package clientjudge then reads every packet.
-// The checks themselves assert what is missing, and what only the echo can show.
+// The checks themselves assert what is missing, and how often a message is echoed.
 package client
 
 import (

@@ -21,11 +21,11 @@ type repetition struct {
 }
 
 // Repeat sends a QoS 1 message again and again, each time as a new message, until the client has echoed it count
-// times. One PUBLISH of the client stays unanswered meanwhile. The history gets only the packets that are no routine,
-// so it does not grow with the count.
+// times. One PUBLISH of the client stays unanswered meanwhile. The history leaves out these messages, their correct
+// echoes and the acknowledgements, so it does not grow with the count.
 //
-// It returns early when the client stops responding, or with the first PUBLISH that is no routine and no
-// retransmission. The check must not go on after such a PUBLISH.
+// It returns early when the client stops responding, or with the first echo that has a wrong Packet Identifier, QoS
+// or payload. The check must not go on after such an echo.
 func (s *Server) Repeat(delivery, unanswered Event, count int) (echoed int, odd Event) {
 	s.beforeSending()
 	s.history.EarlierID = math.MaxUint16 // an acknowledgement may belong to a message that the history lacks
@@ -42,10 +42,14 @@ func (s *Server) Repeat(delivery, unanswered Event, count int) (echoed int, odd 
 				continue
 			}
 			e := s.take(in)
-			if e.Type() == wire.PUBLISH && !Carries(unanswered)(e) {
+			switch {
+			case e.Type() != wire.PUBLISH || Carries(unanswered)(e):
+				s.react(e)
+			case s.IsEcho(e):
 				return r.echoed, e
+			default: // a message of the application's own
+				s.answer(e, 0)
 			}
-			s.react(e)
 		case <-silence.C:
 			return r.echoed, Event{}
 		case <-s.ctx.Done():

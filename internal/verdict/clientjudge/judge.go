@@ -12,7 +12,7 @@ import (
 // Judge returns the violations in a history, the first of each rule, and the statements whose rules applied.
 func Judge(h History) record.Validation {
 	j := &judge{
-		History: h, applied: map[string]bool{}, violated: map[Rule]bool{},
+		History: h, echoes: h.FollowsContract, applied: map[string]bool{}, violated: map[Rule]bool{},
 		delivered: map[string]Event{}, deliveries: map[uint16]*delivery{}, flows: map[uint16]*flow{},
 		diagnosed: map[placed]bool{}, echoTopics: map[string]string{}, latestFor: map[string]Event{},
 	}
