@@ -110,7 +110,7 @@ func (s *Server) arrive(wait time.Duration) (arrival, bool) {
 				s.host.Awaiting("the client to connect" + now)
 			} else if time.Since(since) >= patience {
 				remind = nil
-				s.host.Awaiting("the client to connect; if it does not do so by itself, start it again")
+				s.host.Awaiting("the client to connect; it may be delaying its reconnect, but if it has exited, start it again")
 			}
 		case <-exited:
 			s.awaitExit(0)

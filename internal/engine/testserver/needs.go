@@ -61,7 +61,7 @@ func (t Target) Lacks(needs []Need) (record.Outcome, bool) {
 		case !p.Echoes && has(Echoes(qos)):
 			return lacks(broken, noEcho)
 		case !p.Echoes && has(Publishes(qos)) && !publishes:
-			return lacks(broken, noEcho+", or a client that publishes at QoS %d by itself", qos)
+			return lacks(broken, noEcho+", or a client that publishes at QoS %d within seconds of its first connection", qos)
 		case has(Receives(qos)) && !(p.Subscribes && p.Stays):
 			return lacks(broken, "it needs a client that subscribes and stays connected")
 		case has(Receives(qos)) && p.Granted < qos:
