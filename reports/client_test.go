@@ -145,7 +145,8 @@ func TestClientHasOneFindingForEachCause(t *testing.T) {
 		"no-retransmission-of-publish: The client does not retransmit an unacknowledged PUBLISH when it resumes its Session " +
 			"loss[v311/MQTT-4.4.0-1 v5/MQTT-4.4.0-1] " +
 			"[v311/4.4/resend/qos1 v5/4.4/resend/qos1]" +
-			"Keep each message until its PUBACK or PUBREC, and send it again after every CONNACK with Session Present 1.",
+			"Keep each message until its PUBACK or PUBREC, and send it again after every CONNACK with Session Present 1. " +
+			"If the library leaves that to the application, the echo client has to do it.",
 		"no-row: The client violates v311/MQTT-2.3.1-6 wrong-response[v311/MQTT-2.3.1-6] [v311/4.3.2/ack]",
 		"wrong-acknowledgement: The client sends an acknowledgement that does not fit the QoS of the PUBLISH " +
 			"wrong-response[v311/MQTT-2.3.1-6] [v311/4.3.2/ack]",
