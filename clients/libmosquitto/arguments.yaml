@@ -34,6 +34,14 @@ arguments:
       application may publish the same payload as a new message, but that PUBLISH would have DUP 0, and no
       PUBREL would come without it.
 
+  - title: A retransmission that has waited for the send quota has DUP 0
+    fail: [v5/MQTT-3.3.1-1]
+    text: |
+      The client has sent three QoS 1 messages when the connection breaks. The next CONNACK has Session
+      Present 1 and Receive Maximum 1. The client retransmits the first message with DUP 1. After the PUBACK
+      it retransmits the second message with its old Packet Identifier, but with DUP 0. The server has
+      received that PUBLISH before, so this is a redelivery and must have DUP 1.
+
   - title: A SUBACK with wrong flag bits is accepted
     fail: [v311/MQTT-2.2.2-2]
     warn: [v5/2.1.3-invalid-flags]
@@ -60,7 +68,19 @@ arguments:
       The client does not answer `e1 00` with DISCONNECT 0x81. The statement refers to section 4.13, which
       only recommends that answer.
 
+  - title: The Maximum Packet Size of an earlier connection still applies
+    warn: [v5/MQTT-3.2.2-15]
+    text: |
+      One CONNACK has a Maximum Packet Size of 64, and the next CONNACK has none. The client still refuses
+      to publish a longer message. This is only a warning, because no statement obliges a client to publish.
+
 notes:
+  - title: A Packet Identifier in flight is reused after 65,535 messages
+    text: |
+      `--depth deep` leaves one PUBLISH unacknowledged and acknowledges all later ones. When the identifiers
+      wrap around, a new message gets the identifier of the unacknowledged one. That violates MQTT-2.3.1-2
+      of MQTT 3.1.1 and MQTT-2.2.1-3 of MQTT 5.0. The results on this page are from the default depth.
+
   - title: MQTT 3.1.1 loses a message after Session Present 0 too
     text: |
       The library delivers the QoS 2 message of a lost Session in place of a new one in both versions. MQTT
