@@ -37,6 +37,12 @@ arguments:
       The echo client republishes an invalid message that the library has delivered, and the library sends
       it. This is a warning, because the application chose the Topic Name.
 
+  - title: Maximum Packet Size is not enforced for SUBSCRIBE
+    warn: [v5/MQTT-3.2.2-15]
+    text: |
+      The library sends a SUBSCRIBE of 147 bytes after a CONNACK that allows 64. This is a warning, because the
+      application asked for that packet and could have read the limit.
+
   - title: Session Present 1 is accepted without a Session
     warn: [v5/MQTT-3.2.2-4]
     text: |

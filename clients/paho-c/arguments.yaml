@@ -65,8 +65,8 @@ arguments:
   - title: Maximum QoS, Retain Available and Maximum Packet Size are not enforced
     warn: [v5/MQTT-3.2.2-11, v5/MQTT-3.2.2-14, v5/MQTT-3.2.2-15]
     text: |
-      The library sends a PUBLISH that CONNACK has ruled out. These are warnings, because the application
-      asked for that PUBLISH and could have read the limits.
+      The library sends a PUBLISH or a long SUBSCRIBE that CONNACK has ruled out. These are warnings, because
+      the application asked for that packet and could have read the limits.
 
   - title: Session Present 1 is accepted without a Session
     warn: [v5/MQTT-3.2.2-4]

@@ -37,8 +37,8 @@ arguments:
   - title: Maximum Packet Size is not enforced
     warn: [v5/MQTT-3.2.2-15]
     text: |
-      The library sends a PUBLISH of 83 bytes after a CONNACK that allows 64. This is a warning, because the
-      application asked for that PUBLISH and could have read the limit.
+      The library sends a SUBSCRIBE of 147 bytes after a CONNACK that allows 64. This is a warning, because the
+      application asked for that packet and could have read the limit.
 
   - title: Session Present 1 is accepted without a Session
     warn: [v5/MQTT-3.2.2-4]
