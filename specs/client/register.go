@@ -3,7 +3,7 @@
 //
 // A check cites the statements that it puts to the test, and watches those that depend on a feature which the
 // client may or may not use. Most checks only make the client act: package clientjudge then reads every packet.
-// The checks themselves assert what is missing, and what only the echo can show.
+// The checks themselves assert what is missing, and how often a message is echoed.
 package client
 
 import (
@@ -31,8 +31,8 @@ type (
 
 // sections register the checks.
 var sections = []func(suite){
-	firstConnection, formats, receiving, framing, sending, flowControl, limits,
-	receivingAcrossCuts, sendingAcrossCuts, keepAlive, closing,
+	firstConnection, formats, receiving, framing, payloads, sending, flowControl, limits,
+	receivingAcrossCuts, sendingAcrossCuts, keepAlive, variations, endurance, closing,
 }
 
 func init() { testserver.RegisterChecks = register }
@@ -84,6 +84,9 @@ func needs(list ...testserver.Need) (labels Labels) {
 
 // timing marks a check that waits for several seconds, so that it begins early.
 var timing = Label(label.Timing)
+
+// deep marks a check that runs only with --depth deep.
+var deep = Label(label.Deep)
 
 // provoking marks a check that a device meets last. After an invalid packet or an error it may not come back, and
 // some libraries keep a limit of CONNACK for all later connections.

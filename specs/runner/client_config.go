@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -40,6 +39,7 @@ type ClientConfig struct {
 
 	// The following fields mean what they do in [Config].
 	Versions, Select, Skip []string
+	Depth                  probe.Depth
 	Strict                 bool
 	Baseline               string
 	MaxTime                time.Duration // default: 10 minutes
@@ -70,8 +70,8 @@ type clientPlan struct {
 
 func newClientPlan(c ClientConfig) (clientPlan, error) {
 	p := clientPlan{plan: plan{Config: Config{
-		Name: c.Name, Versions: c.Versions, Select: c.Select, Skip: c.Skip, Depth: probe.DepthDefault, Strict: c.Strict,
-		Baseline: c.Baseline, MaxTime: c.MaxTime, Procs: c.Procs, Timeout: cmp.Or(c.Timeout, probe.DefaultTimeout),
+		Name: c.Name, Versions: c.Versions, Select: c.Select, Skip: c.Skip, Strict: c.Strict,
+		Depth: cmp.Or(c.Depth, probe.DepthDefault), Baseline: c.Baseline, MaxTime: c.MaxTime, Procs: c.Procs, Timeout: cmp.Or(c.Timeout, probe.DefaultTimeout),
 		Reports: c.Reports, Origin: c.Origin,
 	}}}
 	network.Set(&p.target, network.Of(&c))
@@ -151,14 +151,8 @@ func (p *clientPlan) certify() (remove func(), err error) {
 			return nil, err
 		}
 	}
-	file, err := os.CreateTemp("", "mqttcheck-ca-*.pem")
-	if err != nil {
+	if t.CAFile, remove, err = listener.WriteAuthority(authority); err != nil {
 		return nil, fmt.Errorf("cannot write the certificate for {cafile} (%w): set TMPDIR to a writable folder", err)
 	}
-	t.CAFile, remove = file.Name(), func() { _ = os.Remove(file.Name()) }
-	_, err = file.Write(authority)
-	if err = errors.Join(err, file.Close()); err != nil {
-		remove()
-	}
-	return remove, err
+	return remove, nil
 }

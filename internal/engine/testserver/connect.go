@@ -23,84 +23,6 @@ type connection struct {
 	incoming, outgoing map[uint16]bool
 }
 
-// arrival is a connection with its first input.
-type arrival struct {
-	conn  *listener.Conn
-	first listener.Input
-}
-
-// level returns the Protocol Level that a CONNECT asks for, or 0.
-func (a arrival) level() wire.Version {
-	if len(a.first.Raw) == 0 || a.first.End != nil || wire.Type(a.first.Raw[0]>>4) != wire.CONNECT {
-		return 0
-	}
-	body := wire.Body(a.first.Raw)
-	if len(body) < 2 {
-		return 0
-	}
-	if at := 2 + int(body[0])<<8 + int(body[1]); at < len(body) {
-		return wire.Version(body[at])
-	}
-	return 0
-}
-
-// arrive returns the next connection on which the client sends something. It starts the program if need be.
-func (s *Server) arrive(wait time.Duration) (a arrival, ok bool) {
-	if waiting := s.peer.waiting; waiting != nil {
-		s.peer.waiting = nil
-		return *waiting, true
-	}
-	var timeUp, remind <-chan time.Time
-	var exited <-chan struct{}
-	if s.Device() {
-		s.host.Awaiting("the client to connect" + s.obstacle())
-		remind = time.Tick(time.Second)
-	} else {
-		s.launch()
-		timeUp, exited = time.After(wait), s.program.Exited()
-	}
-	told, since := s.obstacle(), time.Now()
-	var input <-chan listener.Input
-	defer func() {
-		if !ok && a.conn != nil {
-			a.conn.Close()
-		}
-	}()
-	for {
-		select {
-		case conn := <-s.listener.Conns():
-			if a.conn != nil { // it has sent no whole packet
-				a.conn.Close()
-			}
-			a.conn, input = conn, conn.Input()
-		case a.first = <-input:
-			if a.first.End == nil || a.first.End == listener.ErrTextFrame || a.first.End == listener.ErrLength {
-				return a, true
-			}
-			if input = nil; a.first.End == listener.ErrTooLarge {
-				s.peer.obstacle = "its first packet announces more than 4 MiB"
-			}
-		case <-remind:
-			const patience = 15 * time.Second
-			if now := s.obstacle(); now != told {
-				told = now
-				s.host.Awaiting("the client to connect" + now)
-			} else if time.Since(since) >= patience {
-				remind = nil
-				s.host.Awaiting("the client to connect; if it does not do so by itself, start it again")
-			}
-		case <-exited:
-			s.awaitExit(0)
-			exited = nil
-			timeUp = time.After(s.pause()) // its last packets may still be on their way
-		case <-timeUp:
-			return a, false
-		case <-s.ctx.Done():
-			s.interrupted()
-		}
-	}
-}
-
 func (s *Server) launch() {
 	if s.program != nil {
 		return
@@ -248,11 +170,16 @@ func (s *Server) Connect(properties ...wire.Property) Event {
 // Resume accepts a reconnection with Session Present 1, and returns the CONNACK. The client's packets of the held
 // types get no answer.
 func (s *Server) Resume(held []wire.Type, properties ...wire.Property) Event {
-	s.acceptSession()
-	s.Hold(held...)
-	connack := s.Admit(true, properties...)
+	connack := s.ResumeAtOnce(held, properties...)
 	s.Pause()
 	return connack
+}
+
+// ResumeAtOnce is Resume without the moment that the client gets after CONNACK.
+func (s *Server) ResumeAtOnce(held []wire.Type, properties ...wire.Property) Event {
+	s.acceptSession()
+	s.Hold(held...)
+	return s.Admit(true, properties...)
 }
 
 // Forget accepts a reconnection with Session Present 0, as a broker does that has lost the Session. It returns
@@ -287,5 +214,5 @@ func (s *Server) drop(kind clientjudge.Kind, text string) {
 	s.provocation.outage = s.provocation.outage || kind == clientjudge.ServerClosed
 	s.conn.Close()
 	s.conn, s.peer.left = nil, time.Now()
-	s.record(Event{Kind: kind, Text: text})
+	s.closed = s.record(Event{Kind: kind, Text: text})
 }
