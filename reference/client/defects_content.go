@@ -7,33 +7,30 @@ import (
 	"github.com/mqttcheck/mqttcheck/reference/packet"
 )
 
-// The statements that a client violates when it changes a message, at QoS 1, 2 and 0.
-const (
-	changed5   = "MQTT-4.3.2-4 MQTT-4.3.3-8 MQTT-4.3.1-1"
-	changed311 = "MQTT-4.3.2-2 MQTT-4.3.3-2 MQTT-4.3.1-1"
-)
+// messageIntact is the statement that a client violates when it changes a message.
+const messageIntact = "3.3.3-message-intact"
 
 // contentDefects change or lose messages of some sizes or topics.
 var contentDefects = []defect{{
 	name: "long-payload-overwritten", summary: "Overwrites each payload after byte 200.",
-	v5: changed5, v311: changed311,
+	v5: messageIntact, v311: messageIntact,
 	apply: onPayload(func(b []byte) []byte {
 		return append(b[:min(len(b), 200)], bytes.Repeat([]byte("x"), max(0, len(b)-200))...)
 	}),
 }, {
 	name: "payload-length-16-bit", summary: "Keeps the length of a payload in 16 bits.",
-	v5: changed5, v311: changed311,
+	v5: messageIntact, v311: messageIntact,
 	apply: onPayload(func(b []byte) []byte { return b[:uint16(len(b))] }),
 }, {
 	name: "payload-ends-at-nul", summary: "Treats a payload as a string that ends at a zero byte.",
-	v5: changed5, v311: changed311,
+	v5: messageIntact, v311: messageIntact,
 	apply: onPayload(func(b []byte) []byte {
 		before, _, _ := bytes.Cut(b, []byte{0})
 		return before
 	}),
 }, {
 	name: "short-payload-has-property-length", summary: "Takes the Property Length for a part of a one-byte payload.",
-	v5: changed5,
+	v5: messageIntact,
 	apply: onPayload(func(b []byte) []byte {
 		if len(b) == 1 {
 			return []byte{0, b[0]}
@@ -50,7 +47,7 @@ var contentDefects = []defect{{
 	apply: ignore(func(_ *connection, p *packet.Publish) bool { return len(p.Payload) > 256 }),
 }, {
 	name: "topic-buffer-reused", summary: "Delivers each message under the topic of the first message of its connection.",
-	v5: changed5 + " MQTT-1.5.4-3", needs: "outgoing-aliases=no",
+	v5: messageIntact + " MQTT-1.5.4-3", needs: "outgoing-aliases=no",
 	apply: func(f *faults) {
 		var first string
 		f.opened.add(func(*connection) { first = "" })

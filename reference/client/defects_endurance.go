@@ -24,7 +24,7 @@ var enduranceDefects = []defect{{
 	},
 }, {
 	name: "short-write-dropped", summary: "Drops the rest of a packet that the network does not accept at once.",
-	v5: "MQTT-4.3.1-1", v311: "MQTT-4.3.1-1", deep: true,
+	v5: messageIntact, v311: messageIntact, deep: true,
 	apply: func(f *faults) {
 		f.outgoing.watch(func(c *connection, _ packet.Packet) {
 			_ = c.link.tcp.SetWriteDeadline(time.Now().Add(100 * time.Millisecond)) // a closed link writes nothing anyway

@@ -25,7 +25,7 @@ var intoleranceDefects = []defect{{
 	apply: closeOnLength(packet.PUBCOMP, func(length int) bool { return length == 3 }),
 }, {
 	name: "suback-properties-rejected", summary: "Closes the connection on a SUBACK with a Reason String.",
-	v5:    "MQTT-4.3.2-4",
+	v5:    "3.9.2.1-suback-properties",
 	apply: closeOn(func(_ *connection, p *packet.Suback) bool { return p.Properties.ReasonString != nil }),
 }, {
 	name: "publish-before-suback-rejected", summary: "Closes the connection on a PUBLISH while it waits for SUBACK.",

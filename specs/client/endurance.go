@@ -25,7 +25,7 @@ func endurance(c suite) {
 	It("skips 0 and a Packet Identifier in flight when its identifiers wrap around", c.id("2.2/identifier-wrap-around"),
 		c.cites(judge.UnusedID, judge.NonZeroID), needs(testserver.Echoes(1)), started, deep, timing, c.play(wrapAround))
 
-	It("sends whole packets to a server that reads slowly", c.id("2.1/back-pressure"), c.cites(judge.IntactPayload[0]),
+	It("sends whole packets to a server that reads slowly", c.id("2.1/back-pressure"), c.cites(judge.IntactPayload),
 		needs(testserver.NeedsEcho), started, deep, timing, c.play(backPressure))
 
 	It("follows the rules of retransmission during a long wait for acknowledgements", c.id("4.4/long-wait"),

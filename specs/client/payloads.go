@@ -22,9 +22,9 @@ var (
 func payloads(c suite) {
 	echo := needs(testserver.Receives(1), testserver.NeedsEcho)
 	It("passes on payloads of 0, 1 and 2 bytes unchanged", c.id("3.3.3/short-payloads"),
-		c.cites(judge.IntactPayload[1]), echo, c.play(echoShortPayloads))
+		c.cites(judge.IntactPayload), echo, c.play(echoShortPayloads))
 	It("passes on binary payloads of up to 70,000 bytes unchanged", c.id("3.3.3/long-payloads"),
-		c.cites(judge.IntactPayload[1]), c.watches(answersLong), echo, provoking, c.play(echoLongPayloads))
+		c.cites(judge.IntactPayload), c.watches(answersLong), echo, provoking, c.play(echoLongPayloads))
 }
 
 func echoShortPayloads(s *server) {

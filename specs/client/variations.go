@@ -16,7 +16,7 @@ import (
 var (
 	acceptsEarlyPublish = judge.Must("rejects-publish-before-suback", "MQTT-4.3.2-2", "MQTT-4.3.2-4")
 	acceptsIdentifiers  = judge.Must("fails-on-high-identifier", "MQTT-2.3.1-6", "MQTT-2.2.1-5")
-	acceptsLongSuback   = judge.Must("rejects-suback-properties", "", "MQTT-4.3.2-4")
+	acceptsLongSuback   = judge.Must("rejects-suback-properties", "", "3.9.2.1-suback-properties")
 	// The specification does not say how long a reasonable time is.
 	awaitsPingresp = judge.Should("closes-before-pingresp", "3.1.2.10-no-pingresp", "3.1.2.10-no-pingresp")
 )

@@ -16,8 +16,8 @@ func TestTheCatalogueIsWhole(t *testing.T) {
 		numbered, ours int
 		testable       map[string]int
 	}{
-		normative.V311: {141, 84, map[string]int{"broker": 120, "timing": 2, "config": 5, "client": 10, "none": 4}},
-		normative.V5:   {251, 387, map[string]int{"broker": 206, "timing": 10, "config": 19, "client": 15, "none": 1}},
+		normative.V311: {141, 85, map[string]int{"broker": 120, "timing": 2, "config": 5, "client": 10, "none": 4}},
+		normative.V5:   {251, 389, map[string]int{"broker": 206, "timing": 10, "config": 19, "client": 15, "none": 1}},
 	} {
 		numbered, ours, testable := 0, 0, map[string]int{}
 		for _, st := range normative.All(version) {
@@ -108,7 +108,7 @@ func TestStatementsStandInTheOrderOfTheSpecification(t *testing.T) {
 		}
 	}
 	both := normative.All()
-	if len(both) != 141+251+471 || both[0].Version != normative.V311 {
+	if len(both) != 141+251+474 || both[0].Version != normative.V311 {
 		t.Errorf("%d statements of both versions, the first is %s", len(both), both[0].Key)
 	}
 }

@@ -10,20 +10,11 @@ import (
 // An echo client republishes a message on in/X to out/X.
 const inputPrefix, outputPrefix = "in/", "out/"
 
-// The rules on the content of an echo, by its QoS. A client that accepts a message and passes on another one has not
-// delivered it. No statement says so in general, so each rule has that of the delivery protocol.
+// The rules on the content of an echo.
 var (
-	IntactPayload = byQoS("corrupts-payload")
-	IntactTopic   = byQoS("corrupts-topic")
+	IntactPayload = Must("corrupts-payload", "3.3.3-message-intact", "3.3.3-message-intact")
+	intactTopic   = Must("corrupts-topic", "3.3.3-message-intact", "3.3.3-message-intact")
 )
-
-func byQoS(cause string) [3]Rule {
-	return [3]Rule{
-		Must(cause, "MQTT-4.3.1-1", "MQTT-4.3.1-1"),
-		Must(cause, "MQTT-4.3.2-2", "MQTT-4.3.2-4"),
-		Must(cause, "MQTT-4.3.3-2", "MQTT-4.3.3-8"),
-	}
-}
 
 // EchoTopic returns the topic on which an echo client republishes a message, or "" if it ignores the message.
 func EchoTopic(topic string) string {
@@ -62,12 +53,12 @@ func (j *judge) echoing(p wire.Publish) {
 	}
 	source, known := j.delivered[p.Payload]
 	if due := j.echoTopics[p.Payload]; known && due != "" && topic != due {
-		j.require(IntactTopic[p.QoS], false, "the echo of a message has the topic "+due,
+		j.require(intactTopic, false, "the echo of a message has the topic "+due,
 			fmt.Sprintf("it has another topic, of %d bytes", len(topic)), source.ID)
 	}
 	if latest, isEcho := j.latestFor[topic]; isEcho && !known {
 		sent := latest.Packet.(wire.Publish).Payload
-		j.require(IntactPayload[p.QoS], false, "the echo of a message has the same payload",
+		j.require(IntactPayload, false, "the echo of a message has the same payload",
 			fmt.Sprintf("no message had the %d bytes of this echo; the latest message had %d bytes, and differs from "+
 				"offset %d on", len(p.Payload), len(sent), commonPrefix(sent, p.Payload)), latest.ID)
 	}
