@@ -28,6 +28,7 @@ var (
 	keptAfterPubcomp    = rule{"identifier-not-freed", "", "MQTT-4.3.3-12"}
 	keptAfterPuback     = rule{"identifier-not-freed", "", "MQTT-4.3.2-5"}
 	identifierForgotten = rule{"identifier-forgotten", "", "MQTT-4.3.3-10"}
+	expiredUnreleased   = rule{v5: "MQTT-4.3.3-13"}
 	pubrelUnasked       = rule{"pubrel-without-pubrec", "MQTT-4.3.3-1", "MQTT-4.3.3-3"}
 	pubrelAfterRefusal  = rule{"pubrel-without-pubrec", "", "MQTT-4.3.3-4"}
 	grantedTooMuch      = rule{"granted-above-request", "MQTT-3.8.4-5", "MQTT-3.8.4-7"}
@@ -175,6 +176,9 @@ func (j *judge) missingAnswer(c *conn, r *request) {
 	if r.Type == wire.UNSUBSCRIBE && !r.Removes {
 		owed = unsubackForNothing
 	}
+	if r.Type == wire.PUBREL && r.Publication != nil && j.outlived(r.Publication.Message, r.At) {
+		owed = owed.under(expiredUnreleased)
+	}
 	if r.Type != wire.CONNECT && r.At < c.Accepted && c.Accepted < never {
 		owed = owed.under(sentBeforeConnack)
 	}
@@ -186,6 +190,11 @@ func (j *judge) missingAnswer(c *conn, r *request) {
 		general:  r.Type == wire.CONNECT || c.Excuse < w.At || r.Unacked > 0 || r.Repeat || r.At < c.Accepted || !j.onlySuspect(c, r, w.At),
 		expected: say("%s is answered with %s", r.Type, answerTo(r)), observed: j.nothingCame(r.At, w.At),
 	})
+}
+
+// outlived tells whether the Message Expiry Interval of a message has passed at a place.
+func (j *judge) outlived(m *message, at place) bool {
+	return m.Expires() && j.seconds(m.At, at) > float64(m.Packet.Properties.Number(wire.MessageExpiryInterval, 0))
 }
 
 // discarded tells whether the answer may be too large for the client [v5/MQTT-3.1.2-25].

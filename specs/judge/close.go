@@ -40,7 +40,7 @@ func (j *judge) closed(c *conn) {
 	if !falseReason(c) && (c.Excuse < end || c.Dismissed < never && !blamesClient(c.DismissCode) || hasPacketLimit(c)) {
 		return
 	}
-	if !falseReason(c) && j.keptWaiting(c, end) {
+	if !falseReason(c) && (j.keptWaiting(c, end) || j.overrun(c, end)) {
 		return
 	}
 	if c.Next != nil && c.Next.Asked < c.Ended || !j.fresh(c) && c.ClientID() != "" {
@@ -101,6 +101,18 @@ func (j *judge) keptWaiting(c *conn, at place) bool {
 		p := r.Publication
 		return p != nil && p.Received < at && j.seconds(p.Received, min(p.Released, at)) > patience
 	})
+}
+
+// overrun tells whether a client has so many messages outstanding at a place that its queue may be full. The
+// server may then end the connection instead of discarding them [section 4.1.1].
+func (j *judge) overrun(c *conn, at place) bool {
+	outstanding := 0
+	for _, m := range transcript.Before(j.Messages, at) {
+		if d := c.Session.Received(m.Content); len(m.Topic.Filters(c.Session)) > 0 && (d == nil || d.Flight != nil && d.Flight.Over > at) {
+			outstanding++
+		}
+	}
+	return outstanding >= j.queueRoom()
 }
 
 // longAckBefore returns an acknowledgement with a Reason Code or properties between the i-th request and

@@ -117,6 +117,7 @@ func Judge(h wire.History, p Profile) []Violation {
 			j.takeOver(c)
 			j.keepAlive(c)
 			j.answers(c)
+			j.reasonCodes(c)
 			j.prematurePubrel(c)
 			j.reopened(c)
 			j.closed(c)

@@ -33,7 +33,7 @@ func summary(v Violation) string {
 }
 
 func TestEachRuleFires(t *testing.T) {
-	for _, k := range slices.Concat(connections, deliveries, losses, leftovers) {
+	for _, k := range slices.Concat(connections, deliveries, losses, leftovers, falseCodes) {
 		words := strings.Fields(k.want)
 		for i, v := range []wire.Version{wire.V311, wire.V5} {
 			key := []string{"v311/", "v5/"}[i] + words[1+i]

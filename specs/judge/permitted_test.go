@@ -14,6 +14,13 @@ var permitted = map[string]func(s *stage){
 		sub, _ := inFlight(s, 1)
 		sub.get(numbered(2, msg("m", 1))).cut().resume("c1").get(dup(msg("m", 1)))
 	},
+	"the server disconnects a client whose queue is full": func(s *stage) {
+		sub, pub := s.connect("c1", with(number(wire.ReceiveMaximum, 1))).subscribe(topic, 1), s.connect("c2")
+		for i := range LeastQueue {
+			pub.publish(msg(fmt.Sprint(i), 1))
+		}
+		sub.get(msg("0", 1)).ended()
+	},
 	"nobody waited":      func(s *stage) { s.connect("c1").send(subscribeP).ping() },
 	"the wait was short": func(s *stage) { s.connect("c1").send(subscribeP).waitFor(time.Second, wire.SUBACK) },
 	"a copy with RETAIN 1 may precede the storing": func(s *stage) {
