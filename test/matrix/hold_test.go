@@ -19,7 +19,7 @@ var all = flag.Bool("all", false, "also run the whole suite on two brokers and t
 
 // familiesOfValidInput are left out of these runs: how many of their scenarios are played
 // depends on the machine's speed, and they meet a broker's races by chance.
-var familiesOfValidInput = []string{"journey", "sequence", "sweep/unusual-input", "sweep/matching"}
+var familiesOfValidInput = []string{"journey", "sequence", "sweep/unusual-input", "sweep/bounds", "sweep/matching"}
 
 // The checks of MQTT 3.1.1 run again over TLS and WebSocket, where the verdicts must be those of TCP.
 // Only the run over TCP reduces its failures, so the comparison also shows that reduction changes no verdict.

@@ -107,6 +107,9 @@ func expiringMessages() generator {
 		choose("route origin published count filter audience window expiry", "last-second", "it is released shortly before it expires", func(j *journey) {
 			j.published, j.granted, j.route = 2, 2, (*travel).releasedLate
 		}).with(probe.QoS2),
+		choose("route origin published count", "unreleased", "its publisher sends PUBREL only after it has expired in the queue", func(j *journey) {
+			j.published, j.granted, j.route = 2, 2, (*travel).releasedAfterExpiry
+		}).with(probe.QoS2),
 		inFlight("in-flight", "it is in flight when the subscriber leaves", (*client).drop),
 		inFlight("taken-over", "it is in flight until the subscriber's connection is taken over", nil),
 		choose("expiry", "lasting", "it expires only after a minute", func(j *journey) { j.properties = set(j.properties, number(one.ID, 60)) }),
@@ -131,6 +134,22 @@ func (t *travel) releasedLate() {
 	}
 	publisher.release()
 	t.arrive()
+}
+
+// releasedAfterExpiry leaves the exchange of a QoS 2 message in flight until the offline subscriber has
+// returned, which is when many brokers notice that its copy has expired.
+func (t *travel) releasedAfterExpiry() {
+	t.persistent = true
+	t.prepare()
+	t.listen()
+	t.depart()
+	publisher := t.publisher().hold(wire.PUBREL)
+	publisher.publish(t.messages...)
+	t.sleep(pastOneSecond)
+	t.comeBack()
+	t.settle()
+	publisher.release()
+	publisher.publish(t.next(1))
 }
 
 // A life is the connections of one Session.
@@ -323,6 +342,18 @@ func keptAlive() generator {
 			p.settle()
 			c.again()
 		}).with(probe.Wills),
+		playing("unreleased", "a silent client resumes its Session with a QoS 2 message that awaits PUBREL", func(p *play) {
+			p.connect("subscriber").subscribe(p.filter("a", 2))
+			c := p.attempt("publisher", persistent, keepAlive(1)).hold(wire.PUBREL)
+			c.subscribe(p.filter(kept, 1))
+			m := numbered(p.message("a", 2), c.nextID())
+			c.publish(m)
+			timeOut(c)
+			if back := c.again(persistent); back.connack.SessionPresent() {
+				m.Dup = true
+				back.publish(m)
+			}
+		}).with(probe.Sessions, probe.QoS2),
 		playing("session", "a silent client resumes its Session", func(p *play) {
 			c := pair{p.attempt("subscriber", persistent, keepAlive(1)), p.connect("publisher")}
 			c.client.subscribe(p.filter("a", 1))

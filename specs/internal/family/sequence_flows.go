@@ -175,7 +175,7 @@ func (p *play) highestQoS() byte {
 
 // groupSequences change the members of a Shared Subscription while the first has messages in flight.
 func groupSequences() *Family {
-	type state struct{ offline, out, joined, busy bool }
+	type state struct{ offline, out, joined, busy, disturbed bool }
 	type clients struct {
 		pair
 		second *client
@@ -212,6 +212,8 @@ func groupSequences() *Family {
 			func(p *play, c *clients) { c.client.unsubscribe(member(p).Filter) }).rare(),
 		change("subscribe-again", "the first member subscribes again", func(s *state) bool { s.out = false; return !s.offline },
 			func(p *play, c *clients) { c.client.subscribe(member(p)) }).rare(),
+		change("stranger", "a client that is no member unsubscribes", func(s *state) bool { return once(&s.disturbed, true) },
+			func(p *play, c *clients) { c.other.unsubscribe(member(p).Filter) }).rare(),
 		change("refuse", "the first member refuses what it has", func(s *state) bool { return s.busy && !s.offline && !s.out }, func(_ *play, c *clients) {
 			for len(c.client.held) > 0 && c.client.held[0].Code == 0 {
 				c.client.held[0].Code = 0x80

@@ -20,6 +20,10 @@ func sweeps() []*Family {
 			Statements: []string{"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1", "v5/MQTT-3.2.2-20"}, Needs: []probe.Feature{probe.QoS1},
 			generator: table(echoOne, unusualInput()),
 		}, {
+			ID: "sweep/bounds", Name: "A Session works in continued use",
+			Statements: []string{"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"}, Needs: []probe.Feature{probe.QoS1, probe.Sessions},
+			generator: table(habit{}.live, lastingBounds()),
+		}, {
 			ID: "sweep/peers", Name: "Clients are served although other clients are frozen or absent",
 			Statements: []string{"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"},
 			generator:  table(echoOne, append(frozenPeers(), absentPeers()...)),

@@ -14,7 +14,8 @@ import (
 
 func unusualInput() []row {
 	return slices.Concat(unusualStrings(), userProperties(), legalCodes(), packetIdentifiers(), filterCounts(),
-		lengths(), smallPackets(), segments(), similarClients(), cycles(), largeNumbers(), crowds(), pipelining(), crossings())
+		lengths(), smallPackets(), segments(), similarClients(), cycles(), largeNumbers(), crowds(), pipelining(), crossings(),
+		fieldStarts(), wideTexts(), ackForms(), fullQueues())
 }
 
 // echo has a client subscribe to the topic of a message and publish it.
