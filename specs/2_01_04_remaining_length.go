@@ -106,6 +106,9 @@ func truncatedPackets(b *probe.Broker, v version) {
 				}
 			}
 		}
+		// A server that skips an empty Topic Filter may not look for its options.
+		names = append(names, "SUBSCRIBE that ends with an empty Topic Filter without options")
+		cuts = append(cuts, wire.Extend(scenario.SubscribeBytes(b, b.Topic(), 1), 0, 0))
 		var open []*probe.Client
 		for some := range slices.Chunk(names, 3*scenario.FaultsAtOnce) {
 			clients := scenario.ConnectNamed(b, some...)

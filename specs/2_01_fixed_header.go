@@ -55,6 +55,25 @@ func unnumberedTypes(b *probe.Broker, v version) {
 	It("the server closes the connection on packet type 0", v.ID(v.section("2.2.1", "2.1.2"), "packet-type-zero"), v.Statement("v311/2.2.1-reserved-types", "v5/2.1.2-packet-type-0"), func() {
 		scenario.ExpectPacketRejected(b, v.key("v311/2.2.1-reserved-types", "v5/2.1.2-packet-type-0"), "packet type 0 closes the connection", []byte{0, 0})
 	})
+
+	It("the server may wait for the body of a packet of type 0", v.ID(v.section("2.2.1", "2.1.2"), "packet-type-zero-without-body"), Disruptive, v.Observation("v311/2.2.1-reserved-types", "v5/2.1.2-packet-type-0"), func() {
+		c, control := b.Connect("client"), b.Connect("control")
+		defer c.Drop() // an unfinished packet stalls some brokers
+
+		c.SendBytes([]byte{0, 16})
+		control.SendBytes([]byte{0, 0}) // it shows how long the server takes to close
+
+		control.Within(scenario.CloseWait(b)) // for no packet, but the end
+		if !control.Gone() {
+			probe.Unsupported("the server does not close the connection on a whole packet of type 0")
+		}
+		c.Within(scenario.GlanceWait(b))
+		reaction := scenario.Observed{Choice: "waits", Text: "waits for the body"}
+		if c.Gone() {
+			reaction = scenario.Observed{Choice: "closes", Text: "closes the connection at once"}
+		}
+		probe.ObserveChoice(v.prefix+"/"+v.section("2.2.1", "2.1.2")+"-reserved-type-header", reaction.Choice, "after the fixed header of a packet of type 0 the server %s", reaction)
+	})
 }
 
 // reservedFlags are the statements on the flag bits of the packets that a client

@@ -136,6 +136,12 @@ func keepAliveTimeout(b *probe.Broker, v version) {
 		Expect(c).To(probe.BeEnded(scenario.KeepAliveWait(b)), "the connection ends one and a half times the Keep Alive after the last packet")
 	})
 
+	It("the server may notice a silent client some seconds late", v.ID("3.1.2", "keep-alive-lateness"), Timing, v.Observation(keys...), func() {
+		timeout := scenario.KeepAliveLateness(b)
+
+		probe.ObserveChoice(v.prefix+"/3.1.2.10-keep-alive-lateness", timeout.Choice, "the Keep Alive timeout %s", timeout)
+	})
+
 	It("the server disconnects a silent client and publishes its will", v.ID("3.1.2", "keep-alive-timeout"), Timing, Patient, v.Statement(append(keys, "v311/3.1.2.5-will-on-keep-alive", "v5/3.1.2.5-will-on-keep-alive-timeout")...), func() {
 		topic := b.Topic("will")
 		sub := b.Connect("sub").Subscribe(topic, 1)

@@ -49,6 +49,7 @@ func connackProperties(b *probe.Broker, v version) {
 	})
 
 	Describe("3.2.2.3.5 Retain Available:", func() { withoutRetain(b) })
+	Describe("3.2.2.3 Announced limits:", func() { limitsWithFlags(b) })
 	Describe("3.2.2.3.11 Subscription features:", func() { subscriptionFeatures(b) })
 	It("3.2.2.3 CONNACK Properties: the server may announce its limits", v.ID("3.2.2", "announced-limits"), v.Observation("v5/3.2.2.3.2-session-expiry-override"), func() {
 		c, _ := scenario.ConnectWithConnack(b, "client", probe.Persistent)

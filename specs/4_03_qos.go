@@ -78,12 +78,7 @@ func qualityOfService(b *probe.Broker, v version) {
 	})
 
 	qos0NoDuplicates(b, v)
-	Describe("4.4 Acknowledgement:", func() {
-		if !v.is5() {
-			return
-		}
-		wrongKind(b)
-	})
+	Describe("4.4 Acknowledgement:", func() { wrongKind(b, v) })
 }
 
 func senderQoS1(b *probe.Broker, v version) {
@@ -196,26 +191,33 @@ func qos0NoDuplicates(b *probe.Broker, v version) {
 
 // wrongKind is about acknowledgements of the other QoS than that of the
 // delivery. A broker that closes, or ignores them, is right.
-func wrongKind(b *probe.Broker) {
-	key := "v5/4.3-wrong-ack-type"
+func wrongKind(b *probe.Broker, v version) {
 	for _, c := range []struct {
 		qos  byte
 		kind wire.Type
 	}{{1, wire.PUBREC}, {1, wire.PUBCOMP}, {2, wire.PUBACK}, {2, wire.PUBCOMP}} {
-		It(fmt.Sprintf("%s does not acknowledge a message at QoS %d", c.kind, c.qos), v5.ID("4.3", "wrong-ack-type", scenario.PacketName(c.kind), qosLevel(c.qos)), needsAtQoS(c.qos), Needs(probe.Sessions), v5.Statement(key), func() {
+		key := v.key(scenario.Either(c.qos == 1, "v311/MQTT-4.3.2-1", "v311/MQTT-4.3.3-1"), "v5/4.3-wrong-ack-type")
+		It(fmt.Sprintf("%s does not acknowledge a message at QoS %d", c.kind, c.qos), v.ID("4.3", "wrong-ack-type", scenario.PacketName(c.kind), qosLevel(c.qos)), needsAtQoS(c.qos), Needs(probe.Sessions), v.Statement(key), func() {
 			topic, watch := b.Topic(), b.Bystander()
 			sub, resume := scenario.Offline(b, topic, c.qos)
 			b.Connect("pub").Publish(wire.Publish{Topic: topic, QoS: c.qos, Payload: "open"})
 
 			sub.Send(wire.Ack{Type: c.kind, ID: sub.Unacknowledged().ID})
 			sub.BeforePing() // or the close
+			closed := sub.Gone()
 			sub.Drop()
 
 			a := resume("again").Answer(wire.PUBLISH)
 			if !a.Came {
 				requireSecondRetransmission(b, c.qos)
 			}
-			probe.Warns(key).Expect(a).To(probe.BePacket(HaveField("Payload", "open")), "the server retransmits a message that was answered with the wrong type of acknowledgement")
+			// A server of MQTT 3.1.1 that sees a protocol violation has to close [v311/MQTT-4.8.0-1]. One that
+			// sees none has no reason to give up a message that is still unacknowledged.
+			judge := probe.Warns(key)
+			if !v.is5() && !closed {
+				judge = probe.For(key)
+			}
+			judge.Expect(a).To(probe.BeA(wire.PUBLISH), "the server retransmits a message that was answered with the wrong type of acknowledgement")
 			watch.Unharmed()
 		})
 	}

@@ -21,6 +21,9 @@ func OptionalWait(b *probe.Broker) time.Duration { return b.Timeout / 2 }
 // TakeoverWait is for the end of a connection that was taken over.
 func TakeoverWait(b *probe.Broker) time.Duration { return 3 * b.Timeout }
 
+// CloseWait is for the end of a connection after a violation, which some brokers delay.
+func CloseWait(b *probe.Broker) time.Duration { return 3 * b.Timeout }
+
 // LateWait is for something that is due in so many seconds and may be lateSeconds late.
 func LateWait(b *probe.Broker, due float64) time.Duration {
 	return b.Seconds(due+lateSeconds) + b.Timeout
