@@ -35,6 +35,24 @@ var observedUnderDefects = []struct {
 	}},
 }
 
+func TestALateKeepAliveTimeoutIsObserved(t *testing.T) {
+	for _, tc := range []struct {
+		broker broker
+		want   string
+	}{
+		{broker{}, "prompt"},
+		{broker{policies: map[string]string{"keep-alive-slack": "2"}}, "prompt"},
+		{broker{defects: []string{"keep-alive-late"}}, "late"},
+	} {
+		result := tc.broker.judge(t, runner.Config{Select: []string{"v311/3.1.2/keep-alive-lateness"}})
+
+		isLateness := func(o reports.Observation) bool { return o.Key == "v311/3.1.2.10-keep-alive-lateness" }
+		if i := slices.IndexFunc(result.Observations, isLateness); i < 0 || result.Observations[i].Choice != tc.want {
+			t.Errorf("%+v: the observations are %+v, want the choice %s", tc.broker, result.Observations, tc.want)
+		}
+	}
+}
+
 func TestObservationsChangeUnderDefects_Integration(t *testing.T) {
 	tier.Integration(t)
 	for _, tc := range observedUnderDefects {

@@ -42,6 +42,10 @@ var alsoViolated = map[string][]string{
 	"will-of-another": {
 		"v311/MQTT-3.1.2-8", "v311/MQTT-3.1.2-10", "v311/MQTT-3.14.4-3", "v5/MQTT-3.1.2-8", "v5/MQTT-3.1.2-10", "v5/MQTT-3.14.4-3",
 	},
+	// The message that it holds back is acknowledged as if nobody had subscribed.
+	"order-swapped": {"v5/3.4.2.1-puback-pubrec-code-10"},
+	// It answers the PUBLISH before it looks at the QoS.
+	"qos2-dup-is-repetition": {"v5/MQTT-3.2.2-11"},
 	// The Session ends early, so its delayed will is published early.
 	"first-expiry-holds": {"v5/MQTT-3.1.2-8"},
 	// The connection is closed at the next packet, so a valid SUBSCRIBE gets no SUBACK.

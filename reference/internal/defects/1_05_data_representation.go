@@ -184,6 +184,19 @@ var dataRepresentationDefects = []Defect{
 			}
 		},
 	},
+	{
+		Name: "will-topic-bom-stripped", Shows: Run,
+		About:  "U+FEFF is stripped from the start of a Will Topic.",
+		Breaks: []string{"v311/MQTT-1.5.3-3", "v5/MQTT-1.5.4-3"},
+		apply: func(f *faults) {
+			f.Connect = func(p *packet.Connect) *packet.Connect {
+				if p.Will != nil {
+					p.Will.Topic = strings.TrimPrefix(p.Will.Topic, "\ufeff")
+				}
+				return p
+			}
+		},
+	},
 }
 
 // hasSurrogatePair tells whether a high and a low surrogate are encoded in a row, three bytes each.

@@ -1,6 +1,10 @@
 package defects
 
 import (
+	"maps"
+	"math"
+	"slices"
+
 	"github.com/mqttcheck/mqttcheck/reference/internal/server"
 	"github.com/mqttcheck/mqttcheck/reference/packet"
 )
@@ -176,6 +180,42 @@ var packetIdentifierDefects = []Defect{
 					}
 				}
 			}
+		},
+	},
+	{
+		Name: "last-identifier-said-in-use", Shows: Warn,
+		About:  "An UNSUBSCRIBE with Packet Identifier 65535 is refused with the code Packet Identifier in use.",
+		Breaks: []string{"v5/3.11.3-unsuback-code-91"},
+		apply: func(f *faults) {
+			f.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+				request, ok := p.(*packet.Unsubscribe)
+				if !ok || !c.IsV5() || request.ID != math.MaxUint16 {
+					return p
+				}
+				codes := slices.Repeat([]packet.ReasonCode{packet.PacketIdentifierInUse}, len(request.Filters))
+				s.Send(c, &packet.Unsuback{ID: request.ID, Codes: codes})
+				return nil
+			}
+		},
+	},
+	{
+		Name: "last-identifier-never-freed", Shows: Run,
+		About:  "Only the first QoS 2 message of a connection with Packet Identifier 65535 is forwarded.",
+		Breaks: []string{"v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-12"},
+		apply: func(f *faults) {
+			used := map[*server.Conn]bool{}
+			f.Detached = func(*server.Server, *server.Session, server.Ending) {
+				maps.DeleteFunc(used, func(c *server.Conn, _ bool) bool { return c.Ended })
+			}
+			publishedAtQoS2(func(_ *server.Server, c *server.Conn, p *packet.Publish) packet.Packet {
+				if p.ID == math.MaxUint16 {
+					if used[c] {
+						c.Session.Pending[p.ID] = true
+					}
+					used[c] = true
+				}
+				return p
+			})(f)
 		},
 	},
 }

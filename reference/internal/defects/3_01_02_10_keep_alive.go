@@ -80,6 +80,19 @@ var keepAliveDefects = []Defect{
 			f.Silence = func(keepAlive uint16, _ float64) float64 { return math.Mod(1.5*float64(keepAlive), 1<<16) }
 		},
 	},
+	{
+		Name: "keep-alive-late", Shows: Rare,
+		About:  "A silent client is disconnected four seconds late, which a run only observes.",
+		Breaks: []string{"v311/MQTT-3.1.2-24", "v5/MQTT-3.1.2-22"},
+		apply: func(f *faults) {
+			f.Silence = func(_ uint16, seconds float64) float64 {
+				if seconds == 0 {
+					return 0
+				}
+				return seconds + 4
+			}
+		},
+	},
 }
 
 // keepAliveIgnores makes a defect of not restarting the Keep Alive at some packets, by their first byte.

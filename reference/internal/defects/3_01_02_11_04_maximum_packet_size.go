@@ -1,6 +1,9 @@
 package defects
 
 import (
+	"fmt"
+	"unicode/utf8"
+
 	"github.com/mqttcheck/mqttcheck/reference/internal/server"
 	"github.com/mqttcheck/mqttcheck/reference/packet"
 )
@@ -169,6 +172,44 @@ var packetSizeDefects = []Defect{
 				echo := *ack
 				echo.Properties.UserProperties = c.Connect.Properties.UserProperties
 				return packet.Append(nil, c.WireVersion(), &echo)
+			}
+		},
+	},
+	{
+		Name: "reason-measured-in-characters", Shows: Run,
+		About:  "The Reason String of a PUBACK quotes the Topic Name, and is held against the Maximum Packet Size in characters.",
+		Breaks: []string{"v5/MQTT-3.4.2-2"},
+		apply: func(f *faults) {
+			var name string
+			f.receivedTopic = func(received string) string {
+				name = received
+				return received
+			}
+			f.Outgoing = func(_ *server.Server, _ *server.Conn, p packet.Packet) []packet.Packet {
+				if ack, ok := p.(*packet.Ack); ok && ack.Kind == packet.PUBACK && ack.Code == packet.NoMatchingSubscribers {
+					reason := fmt.Sprintf("nobody subscribes to %.200s", name)
+					ack.Properties.ReasonString = &reason
+				}
+				return []packet.Packet{p}
+			}
+			f.CountedSize = func(p packet.Packet, size int) int {
+				if ack, ok := p.(*packet.Ack); ok && ack.Properties.ReasonString != nil {
+					return size - len(*ack.Properties.ReasonString) + utf8.RuneCountInString(*ack.Properties.ReasonString)
+				}
+				return size
+			}
+		},
+	},
+	{
+		Name: "properties-measured-in-characters", Shows: Run,
+		About:  "The Content Type of a message is held against the Maximum Packet Size in characters.",
+		Breaks: []string{"v5/MQTT-3.1.2-24"},
+		apply: func(f *faults) {
+			f.CountedSize = func(p packet.Packet, size int) int {
+				if m, ok := p.(*packet.Publish); ok && m.Properties.ContentType != nil {
+					return size - len(*m.Properties.ContentType) + utf8.RuneCountInString(*m.Properties.ContentType)
+				}
+				return size
 			}
 		},
 	},

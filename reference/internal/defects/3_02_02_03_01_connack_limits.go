@@ -217,6 +217,33 @@ var connackLimitDefects = []Defect{
 			}
 		},
 	},
+	{
+		Name: "unsubscribe-said-too-large", Shows: Warn,
+		About:  "An UNSUBSCRIBE of more than 256 bytes gets a DISCONNECT with the code Packet too large.",
+		Breaks: []string{"v5/3.14.2.1-disconnect-code-95"},
+		apply: func(f *faults) {
+			f.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+				if p.Type() != packet.UNSUBSCRIBE || !c.IsV5() || packet.Size(packet.V5, p) <= 256 {
+					return p
+				}
+				s.Fail(c, packet.PacketTooLarge, "the packet is larger than this server takes")
+				return nil
+			}
+		},
+	},
+	{
+		Name: "maximum-qos-not-for-retained", Shows: Hook,
+		About:  "A PUBLISH above the Maximum QoS is accepted at that maximum if it has RETAIN 1.",
+		Breaks: []string{"v5/MQTT-3.2.2-11"},
+		apply: func(f *faults) {
+			f.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+				if m, ok := p.(*packet.Publish); ok && c.IsV5() && m.Retain {
+					m.QoS = min(m.QoS, byte(s.Policy.MaximumQoS))
+				}
+				return p
+			}
+		},
+	},
 }
 
 // limitsInConnack makes a defect of putting more properties into the CONNACK

@@ -3,6 +3,7 @@ package defects
 import (
 	"bytes"
 	"slices"
+	"strings"
 
 	"github.com/mqttcheck/mqttcheck/reference/internal/server"
 	"github.com/mqttcheck/mqttcheck/reference/packet"
@@ -150,7 +151,7 @@ var acknowledgementDefects = []Defect{
 		Breaks: []string{
 			"v5/3.4.2.1-puback-short-form", "v5/3.5.2.1-pubrec-short-form", "v5/3.6.2.1-pubrel-short-form",
 			"v5/3.7.2.1-pubcomp-short-form", "v5/MQTT-4.3.3-4", "v5/4.9-quota-puback-error",
-			"v5/4.9-quota-pubrec-error", "v5/MQTT-4.4.0-2", "v5/MQTT-4.8.2-6",
+			"v5/4.9-quota-pubrec-error", "v5/MQTT-4.4.0-2", "v5/MQTT-4.8.2-6", "v5/MQTT-4.3.3-11",
 		},
 		apply: func(f *faults) {
 			f.Frame = func(_ *server.Server, c *server.Conn, first byte, body []byte) bool {
@@ -178,6 +179,57 @@ var acknowledgementDefects = []Defect{
 			ack, ok := p.(*packet.Ack)
 			return ok && ack.Kind == packet.PUBACK && ack.Properties.ReasonString != nil
 		}),
+	},
+	{
+		Name: "hash-subscribers-not-counted", Shows: Warn,
+		About:  "A message that only filters with # match is delivered, and acknowledged with No matching subscribers.",
+		Breaks: []string{"v5/3.4.2.1-puback-pubrec-code-10"},
+		apply: func(f *faults) {
+			uncounted := false
+			f.matched = func(_ *server.Server, _ *server.Message, found map[*server.Session]*server.Match) {
+				uncounted = len(found) > 0
+				for _, match := range found {
+					for _, sub := range match.Subs {
+						uncounted = uncounted && strings.HasSuffix(sub.Match, "#")
+					}
+				}
+			}
+			f.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+				ack, ok := p.(*packet.Ack)
+				answersPublish := ok && (ack.Kind == packet.PUBACK || ack.Kind == packet.PUBREC)
+				if answersPublish && uncounted && c.IsV5() && ack.Code == packet.Success {
+					ack.Code = packet.NoMatchingSubscribers
+				}
+				return []packet.Packet{p}
+			}
+		},
+	},
+	{
+		Name: "resumed-pubrel-not-found", Shows: Warn,
+		About:  "In a resumed Session, PUBREL has the code Packet Identifier not found.",
+		Breaks: []string{"v5/3.6.2.1-pubrel-pubcomp-code-92"},
+		apply: func(f *faults) {
+			resumed := map[*server.Session]bool{}
+			f.Attached = func(_ *server.Server, se *server.Session, again bool) { resumed[se] = again }
+			f.SessionEnded = func(_ *server.Server, se *server.Session) { delete(resumed, se) }
+			f.Outgoing = func(_ *server.Server, c *server.Conn, p packet.Packet) []packet.Packet {
+				if ack, ok := p.(*packet.Ack); ok && ack.Kind == packet.PUBREL && c.IsV5() && resumed[c.Session] {
+					ack.Code = packet.PacketIdentifierNotFound
+				}
+				return []packet.Packet{p}
+			}
+		},
+	},
+	{
+		Name: "long-failing-pubcomp-ignored", Shows: Run,
+		About:  "A PUBCOMP with an error code and a Property Length of 0 is ignored.",
+		Breaks: []string{"v5/4.9-quota-puback-error"},
+		apply: func(f *faults) {
+			f.Frame = func(_ *server.Server, c *server.Conn, first byte, body []byte) bool {
+				failing := len(body) == 4 && body[2] == byte(packet.PacketIdentifierNotFound) && body[3] == 0
+				return c.IsV5() && packet.Type(first>>4) == packet.PUBCOMP && failing
+			}
+		},
 	},
 }
 

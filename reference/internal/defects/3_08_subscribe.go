@@ -1,6 +1,7 @@
 package defects
 
 import (
+	"bytes"
 	"errors"
 	"slices"
 	"strings"
@@ -217,6 +218,25 @@ var subscribeDefects = []Defect{
 			f.NoLocal = func(_ *server.Subscription, m *server.Message, own bool) bool { return own && !beside[m.Serial] }
 			f.SplitsOverlap = func(subs []*server.Subscription) bool {
 				return slices.ContainsFunc(subs, func(sub *server.Subscription) bool { return sub.NoLocal })
+			}
+		},
+	},
+	{
+		Name: "empty-last-filter-ignored", Shows: Run,
+		About:  "An empty Topic Filter without options at the end of a SUBSCRIBE is ignored.",
+		Breaks: []string{"v311/2.2.3-short-packet", "v5/2.1.4-packet-shorter-than-fields"},
+		apply: func(f *faults) {
+			f.Frame = func(s *server.Server, c *server.Conn, first byte, body []byte) bool {
+				rest, found := bytes.CutSuffix(body, []byte{0, 0})
+				if !found || packet.Type(first>>4) != packet.SUBSCRIBE {
+					return false
+				}
+				decoder := packet.Decoder{Version: c.WireVersion(), From: packet.FromClient}
+				if _, err := decoder.Decode(first, rest); err != nil {
+					return false
+				}
+				s.Process(c, first, rest)
+				return true
 			}
 		},
 	},

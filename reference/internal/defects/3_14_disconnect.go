@@ -352,6 +352,20 @@ var disconnectDefects = []Defect{
 			}
 		},
 	},
+	{
+		Name: "long-disconnect-drops-will", Shows: Run,
+		About:  "A DISCONNECT with Reason Code 0x04 and a Property Length of 0 discards the will.",
+		Breaks: []string{"v5/3.14.2.1-disconnect-with-will"},
+		apply: func(f *faults) {
+			f.Frame = func(s *server.Server, c *server.Conn, first byte, body []byte) bool {
+				if !c.IsV5() || packet.Type(first>>4) != packet.DISCONNECT || string(body) != "\x04\x00" {
+					return false
+				}
+				s.Process(c, first, nil)
+				return true
+			}
+		},
+	},
 }
 
 // losesDisconnectAfter makes a defect that delays a DISCONNECT at the end of a read which begins with a packet

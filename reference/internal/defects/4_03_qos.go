@@ -231,9 +231,9 @@ var qosDefects = []Defect{
 		},
 	},
 	{
-		Name: "any-ack-settles", Shows: Warn,
+		Name: "any-ack-settles", Shows: Run,
 		About:  "An acknowledgement for the wrong QoS completes a delivery.",
-		Breaks: []string{"v5/4.3-wrong-ack-type"},
+		Breaks: []string{"v311/MQTT-4.3.3-1", "v311/MQTT-4.3.2-1", "v5/4.3-wrong-ack-type"},
 		apply:  func(f *faults) { f.AcceptsAnyAck = true },
 	},
 	{
@@ -495,6 +495,58 @@ var qosDefects = []Defect{
 				}
 				return p
 			})(f)
+		},
+	},
+	{
+		Name: "expired-copy-forgets-publication", Shows: Run,
+		About:  "A PUBREL gets no PUBCOMP if a queued copy of its message has expired.",
+		Breaks: []string{"v5/MQTT-4.3.3-13"},
+		apply: func(f *faults) {
+			type publication struct {
+				client string
+				id     uint16
+			}
+			unreleased, queued := map[publication]*server.Message{}, map[*server.Message]bool{}
+			f.Publish = func(_ *server.Server, _ *server.Conn, p *packet.Publish, m *server.Message) bool {
+				if p.QoS == 2 && m.Expiry != nil {
+					unreleased[publication{m.Publisher, p.ID}], queued[m] = m, false
+				}
+				return false
+			}
+			f.DropsOffline = func(d *server.Delivery) bool {
+				if _, watched := queued[d.Message]; watched {
+					queued[d.Message] = true
+				}
+				return false
+			}
+			f.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+				ack, ok := p.(*packet.Ack)
+				if !ok || ack.Kind != packet.PUBREL || c.Session == nil {
+					return p
+				}
+				key := publication{c.Session.ID, ack.ID}
+				m := unreleased[key]
+				forgotten := queued[m] && s.Expired(m)
+				delete(unreleased, key)
+				delete(queued, m)
+				if forgotten {
+					return nil
+				}
+				return p
+			}
+		},
+	},
+	{
+		Name: "puback-settles-qos2", Shows: Run,
+		About:  "In MQTT 3.1.1 a PUBACK completes a delivery at QoS 2.",
+		Breaks: []string{"v311/MQTT-4.3.3-1"},
+		apply: func(f *faults) {
+			f.Incoming = func(_ *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+				if ack, ok := p.(*packet.Ack); ok && ack.Kind == packet.PUBACK && !c.IsV5() && c.Session.ByID[ack.ID] != nil {
+					c.Session.ByID[ack.ID].QoS = 1
+				}
+				return p
+			}
 		},
 	},
 }

@@ -379,4 +379,21 @@ var receiptDefects = []Defect{
 			f.DropsOffline = func(d *server.Delivery) bool { return len(d.Subs[0].Session.Queue) >= 16 }
 		},
 	},
+	{
+		Name: "full-queue-stays-closed", Shows: Run,
+		About:  "Once 100 messages are queued for a connected client that has not acknowledged, no more are added on that connection.",
+		Breaks: []string{"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"},
+		apply: func(f *faults) {
+			full := map[*server.Session]bool{}
+			f.Detached = func(_ *server.Server, se *server.Session, _ server.Ending) { delete(full, se) }
+			f.matched = func(_ *server.Server, _ *server.Message, found map[*server.Session]*server.Match) {
+				for se := range found {
+					if full[se] || se.Conn != nil && len(se.Queue)+len(se.ByID) >= 100 {
+						full[se] = true
+						delete(found, se)
+					}
+				}
+			}
+		},
+	},
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/mqttcheck/mqttcheck/reference/internal/server"
+	"github.com/mqttcheck/mqttcheck/reference/packet"
 	"github.com/mqttcheck/mqttcheck/reference/topic"
 )
 
@@ -214,6 +215,25 @@ var sharedDefects = []Defect{
 					served[m.Serial] = sh
 				}
 				return chosen
+			}
+		},
+	},
+	{
+		Name: "share-left-by-stranger", Shows: Run,
+		About:  "An UNSUBSCRIBE from a Shared Subscription by a Session that is no member removes the members.",
+		Breaks: []string{"v5/4.8.2-one-member-gets-it"},
+		apply: func(f *faults) {
+			f.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+				request, ok := p.(*packet.Unsubscribe)
+				if !ok || !c.IsV5() || c.Session == nil || len(request.Filters) == 0 || c.Session.Subs[request.Filters[0]] != nil {
+					return p
+				}
+				for _, se := range s.Sessions {
+					if sub := se.Subs[request.Filters[0]]; sub != nil && sub.Share != nil {
+						s.RemoveSubscription(se, sub)
+					}
+				}
+				return p
 			}
 		},
 	},

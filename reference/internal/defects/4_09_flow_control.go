@@ -101,7 +101,7 @@ var flowControlDefects = []Defect{
 		Name: "inbound-window-of-one", Shows: Rare,
 		About: "While a QoS 2 message from a client is in flight, a second one is refused, or in a resumed Session of " +
 			"MQTT 3.1.1 acknowledged and discarded.",
-		Breaks: []string{"v311/MQTT-4.5.0-1", "v311/MQTT-4.3.3-2"},
+		Breaks: []string{"v311/MQTT-4.5.0-1", "v311/MQTT-4.3.3-2", "v5/3.2.2.3.3-receive-maximum-offered"},
 		apply: func(f *faults) {
 			narrow := map[*server.Session]bool{}
 			f.Attached = func(_ *server.Server, se *server.Session, _ bool) { narrow[se] = len(se.Pending) > 0 }
