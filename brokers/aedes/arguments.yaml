@@ -30,6 +30,15 @@ arguments:
       The packet ends before its Packet Identifier does. That is a protocol violation, which has to close
       the connection (MQTT-4.8.0-1).
 
+  - title: An acknowledgement of the wrong type completes a delivery
+    fail: [v311/MQTT-4.3.2-1, v311/MQTT-4.3.3-1]
+    text: |
+      A client answers a PUBLISH at QoS 2 with PUBACK or PUBCOMP, or one at QoS 1 with PUBREC or
+      PUBCOMP. The connection stays open, and the PUBLISH is not retransmitted when the Session is
+      resumed. Both statements have the sender treat it as unacknowledged until the packet of the
+      right type arrives. A server that takes the wrong packet for a protocol violation has to
+      close the connection instead (MQTT-4.8.0-1).
+
   - title: A CONNECT of level 127 gets no CONNACK, and the connection ends
     fail: [v311/MQTT-3.1.2-2]
     only: aedes

@@ -185,6 +185,15 @@ arguments:
     text: |
       This is the same fault at QoS 1, where the sender has to send a new message with DUP 0.
 
+  - title: An acknowledgement of the wrong type completes a delivery
+    fail: [v311/MQTT-4.3.2-1, v311/MQTT-4.3.3-1]
+    text: |
+      A client answers a PUBLISH at QoS 2 with PUBACK or PUBCOMP, or one at QoS 1 with PUBREC or
+      PUBCOMP. The connection stays open, and the PUBLISH is not retransmitted when the Session is
+      resumed. Both statements have the sender treat it as unacknowledged until the packet of the
+      right type arrives. A server that takes the wrong packet for a protocol violation has to
+      close the connection instead (MQTT-4.8.0-1).
+
   - title: A will loses its properties
     fail: [v5/3.1.3.2-will-properties-forwarded, v5/MQTT-3.3.2-4, v5/MQTT-3.3.2-15, v5/MQTT-3.3.2-16,
       v5/MQTT-3.3.2-20]
@@ -604,6 +613,16 @@ arguments:
 
   - title: UNSUBACK says 0x00 of a filter that only others, or other groups, hold
     warn: [v5/3.11.3-unsuback-code-11]
+
+  - title: Reason Codes deny or claim a Packet Identifier, against the history
+    warn: [v5/3.6.2.1-pubrel-pubcomp-code-92, v5/3.4.2.1-puback-pubrec-code-91, v5/3.9.3-suback-code-91,
+      v5/3.11.3-unsuback-code-91]
+    occurs: race
+    text: |
+      A QoS 2 message that has waited for send quota is delivered, and the client's PUBREC gets
+      PUBREL 0x92. A request with the Packet Identifier of a delivery in flight gets 0x91, although
+      each side has its own identifiers (2.2.1). No statement forbids the choice of a code: hence
+      a warning.
 
 notes:
   - title: An acknowledged message is lost when its receiver reconnects at that moment (v5/MQTT-4.5.0-1, v5/MQTT-4.4.0-1)

@@ -200,6 +200,16 @@ arguments:
       client gets nothing any more. The statement demands that a discarded message
       counts as sent in full, so that the next takes its place.
 
+  - title: A SUBSCRIBE that ends with an empty Topic Filter without options is accepted
+    fail: [v311/2.2.3-short-packet]
+    warn: [v5/2.1.4-packet-shorter-than-fields]
+    text: |
+      A SUBSCRIBE has one valid filter with its options, and then the bytes `00 00`. The broker
+      grants the first filter and keeps the connection. Section 3.8.3 makes the payload a list
+      of pairs, so the packet ends before its last field, and its last filter is empty as well
+      (MQTT-4.7.3-1). In MQTT 3.1.1 a protocol violation has to close the connection
+      (MQTT-4.8.0-1). MQTT 5.0 leaves the depth of validation to the server: hence a warning.
+
   - title: One PUBACK releases two deliveries
     fail: [v5/MQTT-3.3.4-9]
     text: |
@@ -540,4 +550,4 @@ notes:
       after the 1.5 seconds are over: the broker checks its clients every five
       seconds. The statement says that the server has to disconnect a client that was
       silent for one and a half times the Keep Alive, not how soon after that. The
-      check grants a margin of six seconds and passes.
+      checks grant a margin and pass, and the delay is an observation.
