@@ -615,13 +615,12 @@ arguments:
     warn: [v5/3.11.3-unsuback-code-11]
 
   - title: Reason Codes deny or claim a Packet Identifier, against the history
-    warn: [v5/3.6.2.1-pubrel-pubcomp-code-92, v5/3.4.2.1-puback-pubrec-code-91, v5/3.9.3-suback-code-91,
-      v5/3.11.3-unsuback-code-91]
-    occurs: race
+    warn: [v5/3.6.2.1-pubrel-pubcomp-code-92, v5/3.9.3-suback-code-91, v5/3.11.3-unsuback-code-91]
+    occurs: scenario
     text: |
       A QoS 2 message that has waited for send quota is delivered, and the client's PUBREC gets
-      PUBREL 0x92. A request with the Packet Identifier of a delivery in flight gets 0x91, although
-      each side has its own identifiers (2.2.1). No statement forbids the choice of a code: hence
+      PUBREL 0x92. A SUBSCRIBE or UNSUBSCRIBE with the identifier of a delivery in flight gets 0x91,
+      although each side has its own identifiers (2.2.1). No statement forbids the choice of a code: hence
       a warning.
 
 notes:

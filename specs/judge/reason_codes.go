@@ -92,7 +92,7 @@ func (j *judge) identifierSaidInUse(c *conn, r *request) {
 		return
 	}
 	j.report(finding{
-		rule: owed, on: c, triggers: []place{r.At}, at: r.Answered, warning: true, general: true,
+		rule: owed, on: c, triggers: []place{r.At}, at: r.Answered, warning: true,
 		expected: say("Packet Identifier %d is free, since the client has no other packet with it in flight", r.ID),
 		observed: say("%s has Reason Code 0x91, Packet Identifier in use", r.Awaits),
 	})
@@ -144,7 +144,7 @@ func (j *judge) deliverySaidUnknown(c *conn, known place) {
 		}
 		if slices.Contains(wire.Codes(j.Steps[f.Released].Packet.Packet), identifierNotFound) {
 			j.report(finding{
-				rule: deliveryDenied, on: c, triggers: []place{d.At, f.Acked}, at: f.Released, warning: true, general: true,
+				rule: deliveryDenied, on: c, triggers: []place{d.At, f.Acked}, at: f.Released, warning: true,
 				expected: say("the server knows Packet Identifier %d from its PUBLISH until the client's PUBCOMP", d.Packet.ID),
 				observed: "PUBREL has Reason Code 0x92, Packet Identifier not found",
 			})

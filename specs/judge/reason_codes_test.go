@@ -23,17 +23,17 @@ var falseCodes = []violation{
 		s.connect("c2").send(msg("m", 1)).triggers().get(coded(wire.PUBACK, 1, 0x10)).violates()
 		sub.get(msg("m", 0))
 	}},
-	{"false-identifier-in-use - 3.4.2.1-puback-pubrec-code-91 general warning", func(s *stage) {
+	{"false-identifier-in-use - 3.4.2.1-puback-pubrec-code-91 warning", func(s *stage) {
 		s.connect("c1").send(msg("m", 2)).triggers().get(coded(wire.PUBREC, 1, 0x91)).violates()
 	}},
-	{"false-identifier-in-use - 3.9.3-suback-code-91 general warning", func(s *stage) {
+	{"false-identifier-in-use - 3.9.3-suback-code-91 warning", func(s *stage) {
 		s.connect("c1").publishAs(9, msg("m", 2)).send(subscribeP).triggers().get(wire.Suback{ID: 9, Codes: []byte{0x91}}).violates()
 	}},
-	{"false-identifier-in-use - 3.11.3-unsuback-code-91 general warning", func(s *stage) {
+	{"false-identifier-in-use - 3.11.3-unsuback-code-91 warning", func(s *stage) {
 		c := s.connect("c1").send(wire.Unsubscribe{ID: 1, Filters: []string{topic}}).triggers()
 		c.get(wire.Unsuback{ID: 1, Codes: []byte{0x91}}).violates()
 	}},
-	{"false-identifier-not-found - 3.6.2.1-pubrel-pubcomp-code-92 general warning", func(s *stage) {
+	{"false-identifier-not-found - 3.6.2.1-pubrel-pubcomp-code-92 warning", func(s *stage) {
 		sub, _ := inFlight(s, 2)
 		sub.send(ack(wire.PUBREC, 1)).triggers().get(coded(wire.PUBREL, 1, 0x92)).violates()
 	}},
