@@ -51,7 +51,7 @@ func TestARegressionFailsTheGate_Integration(t *testing.T) {
 	tier.Integration(t)
 	for _, tc := range []struct{ name, known, added, selectors, want string }{
 		{"a loss beside a known loss", "beyond-window-lost", "inbound-window-of-one", "v311/sequence/qos2-in", "lost-message"},
-		{"a refusal within the window", "", "inbound-window-of-one", "v5/4.9", "now inconclusive"},
+		{"a refusal within the window", "", "inbound-window-of-one", "v5/4.9", "false-quota-exceeded"},
 		{"another encoding", "short-will-request-ignored", "disconnect-with-will-ignored", "v5/3.14.2/will-published", "0x04-with-property-length"},
 		{"a share without a filter", "share-of-empty-filter-granted", "share-filter-malformed-granted", "v5/MQTT-4.8.2-2", "now warning"},
 		{"No Local on a share", "", "shared-no-local-accepted", "v5/MQTT-3.8.3-4", "now warning"},

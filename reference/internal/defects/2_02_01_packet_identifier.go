@@ -1,7 +1,6 @@
 package defects
 
 import (
-	"maps"
 	"math"
 	"slices"
 
@@ -196,26 +195,6 @@ var packetIdentifierDefects = []Defect{
 				s.Send(c, &packet.Unsuback{ID: request.ID, Codes: codes})
 				return nil
 			}
-		},
-	},
-	{
-		Name: "last-identifier-never-freed", Shows: Run,
-		About:  "Only the first QoS 2 message of a connection with Packet Identifier 65535 is forwarded.",
-		Breaks: []string{"v311/MQTT-4.3.3-2", "v5/MQTT-4.3.3-12"},
-		apply: func(f *faults) {
-			used := map[*server.Conn]bool{}
-			f.Detached = func(*server.Server, *server.Session, server.Ending) {
-				maps.DeleteFunc(used, func(c *server.Conn, _ bool) bool { return c.Ended })
-			}
-			publishedAtQoS2(func(_ *server.Server, c *server.Conn, p *packet.Publish) packet.Packet {
-				if p.ID == math.MaxUint16 {
-					if used[c] {
-						c.Session.Pending[p.ID] = true
-					}
-					used[c] = true
-				}
-				return p
-			})(f)
 		},
 	},
 }

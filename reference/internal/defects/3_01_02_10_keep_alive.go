@@ -93,6 +93,19 @@ var keepAliveDefects = []Defect{
 			}
 		},
 	},
+	{
+		Name: "longest-keep-alive-ends-resumed", Shows: Run,
+		About:  "With a Keep Alive of 65535, the connection of a resumed Session is closed at its first PINGREQ.",
+		Breaks: []string{"v311/MQTT-4.1.0-2", "v5/MQTT-4.1.0-1"},
+		apply: func(f *faults) {
+			resumed := map[*server.Session]bool{}
+			f.Attached = func(_ *server.Server, se *server.Session, again bool) { resumed[se] = again }
+			f.SessionEnded = func(_ *server.Server, se *server.Session) { delete(resumed, se) }
+			closesOn(func(s *server.Server, c *server.Conn, p packet.Packet) bool {
+				return p.Type() == packet.PINGREQ && resumed[c.Session] && c.KeepAlive >= s.Seconds(1.5*math.MaxUint16)
+			})(f)
+		},
+	},
 }
 
 // keepAliveIgnores makes a defect of not restarting the Keep Alive at some packets, by their first byte.

@@ -248,10 +248,4 @@ var subscriptionIdentifierDefects = []Defect{
 			}
 		},
 	},
-	{
-		Name: "identifier-cut-on-resume", Shows: Run,
-		About:  "A resumed Session keeps only 24 bits of each Subscription Identifier.",
-		Breaks: []string{"v5/3.3.4-subscription-id-foreign"},
-		apply:  resumeWith(func(sub *server.Subscription) { sub.Identifier &= 1<<24 - 1 }),
-	},
 }

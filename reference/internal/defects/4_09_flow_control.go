@@ -1,6 +1,8 @@
 package defects
 
 import (
+	"math"
+
 	"github.com/mqttcheck/mqttcheck/reference/internal/server"
 	"github.com/mqttcheck/mqttcheck/reference/packet"
 )
@@ -117,6 +119,24 @@ var flowControlDefects = []Defect{
 				s.Send(c, answer)
 				return nil
 			})(f)
+		},
+	},
+	{
+		Name: "largest-receive-maximum-wraps", Shows: Run,
+		About:  "A Receive Maximum of 65535 leaves no send quota if the resumed Session has messages in flight.",
+		Breaks: []string{"v5/MQTT-4.4.0-1"},
+		apply: func(f *faults) {
+			largest := false
+			f.Connect = func(p *packet.Connect) *packet.Connect {
+				most := p.Properties.ReceiveMaximum
+				largest = most != nil && *most == math.MaxUint16
+				return p
+			}
+			f.Attached = func(_ *server.Server, se *server.Session, _ bool) {
+				if largest && len(se.ByID) > 0 {
+					se.Conn.Quota = 0
+				}
+			}
 		},
 	},
 }

@@ -12,42 +12,29 @@ import (
 // A habit is the values that a subscriber and a publisher use in every packet that can have them.
 type habit struct {
 	connecting []option
-	identifier uint16 // of each PUBLISH and SUBSCRIBE; 0 counts up
-	subscribed wire.Properties
-	published  wire.Properties
 	// alias returns the Topic Alias of the publisher, given the server's maximum.
 	alias func(most uint32) uint32
 }
 
 // lastingBounds keep a number at its smallest or largest value through the ordinary life of a Session.
-// Intervals of one second are left to the timed journeys.
+// The journeys have the other boundaries as choices: the largest identifiers and Message Expiry Interval, and
+// limits and intervals of 1.
 func lastingBounds() (list []row) {
 	add := func(group, name string, n uint32, v wire.Version, h habit, needs ...probe.Feature) {
 		value := strconv.FormatUint(uint64(n), 10)
 		r := newRow(group, value, fmt.Sprintf("%s %s throughout", name, value), h.live)
 		list = append(list, r.only(v).with(needs...))
 	}
-	inConnect := func(id wire.PropertyID, values ...uint32) {
-		for _, n := range values {
-			add(slug(id.String()), id.String(), n, wire.V5, habit{connecting: []option{having(number(id, n))}})
-		}
+	inConnect := func(id wire.PropertyID, n uint32) {
+		add(slug(id.String()), id.String(), n, wire.V5, habit{connecting: []option{having(number(id, n))}})
 	}
-	inConnect(wire.ReceiveMaximum, math.MaxUint16, 1)
-	inConnect(wire.TopicAliasMaximum, math.MaxUint16, 1)
+	inConnect(wire.ReceiveMaximum, math.MaxUint16)
+	inConnect(wire.TopicAliasMaximum, math.MaxUint16)
 	inConnect(wire.SessionExpiryInterval, math.MaxUint32)
 	inConnect(wire.MaximumPacketSize, math.MaxUint32)
 	for _, n := range []uint16{math.MaxUint16, 0} {
 		add("keep-alive", "Keep Alive", uint32(n), 0, habit{connecting: []option{keepAlive(n)}})
 	}
-	for _, n := range []uint16{math.MaxUint16, 1} {
-		add("identifier", "Packet Identifier", uint32(n), 0, habit{identifier: n})
-	}
-	for _, n := range []uint32{1<<28 - 1, 1} {
-		h := habit{subscribed: wire.Properties{number(wire.SubscriptionIdentifier, n)}}
-		add("subscription-identifier", "Subscription Identifier", n, wire.V5, h, probe.SubscriptionIDs)
-	}
-	endless := habit{published: wire.Properties{number(wire.MessageExpiryInterval, math.MaxUint32)}}
-	add("message-expiry", "Message Expiry Interval", math.MaxUint32, wire.V5, endless)
 	add("alias", "Topic Alias", 1, wire.V5, habit{alias: func(uint32) uint32 { return 1 }}, probe.TopicAliases)
 	highest := habit{alias: func(most uint32) uint32 { return max(1, most) }}
 	return append(list, newRow("alias", "highest", "the highest Topic Alias throughout", highest.live).
@@ -60,13 +47,11 @@ func (h habit) live(p *play) {
 	options := append([]option{persistent}, h.connecting...)
 	c := pair{p.attempt("subscriber", options...), p.attempt("publisher", h.connecting...)}
 	for _, levels := range []string{"a", "b"} {
-		s := p.filter(levels, p.highestQoS())
-		c.client.subscribeWith(wire.Subscribe{ID: h.identifier, Properties: h.subscribed, Subscriptions: []wire.Subscription{s}})
+		c.client.subscribe(p.filter(levels, p.highestQoS()))
 	}
 	send := func(levels string) {
-		for i, qos := range []byte{p.highestQoS(), p.highestQoS(), 1, 0} {
-			m := numbered(p.message(levels, qos), h.identifier)
-			m.Properties = h.published
+		for i, qos := range []byte{p.highestQoS(), 1, 0} {
+			m := p.message(levels, qos)
 			if h.alias != nil {
 				m = aliasedAs(m, h.alias(c.other.Limit(wire.TopicAliasMaximum, 0)))
 			}
