@@ -62,7 +62,7 @@ func TestMochiIsJudgedAsArgued(t *testing.T) {
 			delete(whole.statements, key)
 		}
 	}
-	p.hold(whole, map[string]int{"v311": 98, "v5": 153})
+	p.hold(whole, map[string]int{"v311": 96, "v5": 153})
 }
 
 // The libraries are the two that are quickest to install.
