@@ -1,6 +1,9 @@
 package defects
 
 import (
+	"math"
+	"slices"
+
 	"github.com/mqttcheck/mqttcheck/reference/internal/server"
 	"github.com/mqttcheck/mqttcheck/reference/packet"
 )
@@ -175,6 +178,22 @@ var packetIdentifierDefects = []Defect{
 						return
 					}
 				}
+			}
+		},
+	},
+	{
+		Name: "last-identifier-said-in-use", Shows: Warn,
+		About:  "An UNSUBSCRIBE with Packet Identifier 65535 is refused with the code Packet Identifier in use.",
+		Breaks: []string{"v5/3.11.3-unsuback-code-91"},
+		apply: func(f *faults) {
+			f.Incoming = func(s *server.Server, c *server.Conn, p packet.Packet) packet.Packet {
+				request, ok := p.(*packet.Unsubscribe)
+				if !ok || !c.IsV5() || request.ID != math.MaxUint16 {
+					return p
+				}
+				codes := slices.Repeat([]packet.ReasonCode{packet.PacketIdentifierInUse}, len(request.Filters))
+				s.Send(c, &packet.Unsuback{ID: request.ID, Codes: codes})
+				return nil
 			}
 		},
 	},

@@ -80,6 +80,32 @@ var keepAliveDefects = []Defect{
 			f.Silence = func(keepAlive uint16, _ float64) float64 { return math.Mod(1.5*float64(keepAlive), 1<<16) }
 		},
 	},
+	{
+		Name: "keep-alive-late", Shows: Rare,
+		About:  "A silent client is disconnected four seconds late, which a run only observes.",
+		Breaks: []string{"v311/MQTT-3.1.2-24", "v5/MQTT-3.1.2-22"},
+		apply: func(f *faults) {
+			f.Silence = func(_ uint16, seconds float64) float64 {
+				if seconds == 0 {
+					return 0
+				}
+				return seconds + 4
+			}
+		},
+	},
+	{
+		Name: "longest-keep-alive-ends-resumed", Shows: Run,
+		About:  "With a Keep Alive of 65535, the connection of a resumed Session is closed at its first PINGREQ.",
+		Breaks: []string{"v311/MQTT-4.1.0-2", "v5/MQTT-4.1.0-1"},
+		apply: func(f *faults) {
+			resumed := map[*server.Session]bool{}
+			f.Attached = func(_ *server.Server, se *server.Session, again bool) { resumed[se] = again }
+			f.SessionEnded = func(_ *server.Server, se *server.Session) { delete(resumed, se) }
+			closesOn(func(s *server.Server, c *server.Conn, p packet.Packet) bool {
+				return p.Type() == packet.PINGREQ && resumed[c.Session] && c.KeepAlive >= s.Seconds(1.5*math.MaxUint16)
+			})(f)
+		},
+	},
 }
 
 // keepAliveIgnores makes a defect of not restarting the Keep Alive at some packets, by their first byte.

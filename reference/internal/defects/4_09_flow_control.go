@@ -1,6 +1,8 @@
 package defects
 
 import (
+	"math"
+
 	"github.com/mqttcheck/mqttcheck/reference/internal/server"
 	"github.com/mqttcheck/mqttcheck/reference/packet"
 )
@@ -101,7 +103,7 @@ var flowControlDefects = []Defect{
 		Name: "inbound-window-of-one", Shows: Rare,
 		About: "While a QoS 2 message from a client is in flight, a second one is refused, or in a resumed Session of " +
 			"MQTT 3.1.1 acknowledged and discarded.",
-		Breaks: []string{"v311/MQTT-4.5.0-1", "v311/MQTT-4.3.3-2"},
+		Breaks: []string{"v311/MQTT-4.5.0-1", "v311/MQTT-4.3.3-2", "v5/3.2.2.3.3-receive-maximum-offered"},
 		apply: func(f *faults) {
 			narrow := map[*server.Session]bool{}
 			f.Attached = func(_ *server.Server, se *server.Session, _ bool) { narrow[se] = len(se.Pending) > 0 }
@@ -117,6 +119,24 @@ var flowControlDefects = []Defect{
 				s.Send(c, answer)
 				return nil
 			})(f)
+		},
+	},
+	{
+		Name: "largest-receive-maximum-wraps", Shows: Run,
+		About:  "A Receive Maximum of 65535 leaves no send quota if the resumed Session has messages in flight.",
+		Breaks: []string{"v5/MQTT-4.4.0-1"},
+		apply: func(f *faults) {
+			largest := false
+			f.Connect = func(p *packet.Connect) *packet.Connect {
+				most := p.Properties.ReceiveMaximum
+				largest = most != nil && *most == math.MaxUint16
+				return p
+			}
+			f.Attached = func(_ *server.Server, se *server.Session, _ bool) {
+				if largest && len(se.ByID) > 0 {
+					se.Conn.Quota = 0
+				}
+			}
 		},
 	},
 }
