@@ -34,7 +34,7 @@ var flagGroups = []struct {
 	{"", "Reports", "html json junit markdown reproducers annotations name text verbose quiet"},
 	{"", "Baseline", "baseline write-baseline strict"},
 	{"", "TLS", "cafile capath cert key key-passphrase-file server-name insecure alpn"},
-	{"", "Starting the broker", "start start-timeout stop kill"},
+	{"", "Starting the broker", "start start-timeout stop kill expect"},
 	{"", "Safety and limits", "safe exclusive allow-remote topic-prefix id-prefix"},
 	{"", "Safety and limits", "preset max-connections connect-rate reconnect-gap"},
 	{"", "Broker set-up", "variant auth-method checks-passwords second-username second-password"},
