@@ -17,8 +17,8 @@ var sharedDefects = []Defect{
 		About:  "A message of a Shared Subscription goes to all members.",
 		Breaks: []string{"v5/4.8.2-one-member-gets-it"},
 		apply: recipientsWith(func(_ *server.Server, sh *server.Share, _ *server.Message,
-			_ []*server.Subscription) []*server.Subscription {
-			return sh.Members
+			chosen []*server.Subscription) []*server.Subscription {
+			return everyMember(sh, chosen)
 		}),
 	},
 	{
@@ -28,7 +28,7 @@ var sharedDefects = []Defect{
 		apply: recipientsWith(func(_ *server.Server, sh *server.Share, m *server.Message,
 			chosen []*server.Subscription) []*server.Subscription {
 			if m.QoS == 0 {
-				return sh.Members
+				return everyMember(sh, chosen)
 			}
 			return chosen
 		}),
@@ -62,7 +62,7 @@ var sharedDefects = []Defect{
 			name, _, _ := strings.Cut(sh.ID, "/")
 			odd := func(r rune) bool { return (r < 'a' || r > 'z') && (r < 'A' || r > 'Z') }
 			if len(name) > 64 || strings.ContainsFunc(name, odd) {
-				return sh.Members
+				return everyMember(sh, chosen)
 			}
 			return chosen
 		}),
@@ -260,6 +260,14 @@ func splitGroups(apart func(one, other *server.Conn) bool) func(*faults) {
 func recipientsWith(change func(s *server.Server, sh *server.Share, m *server.Message,
 	chosen []*server.Subscription) []*server.Subscription) func(*faults) {
 	return func(f *faults) { f.ShareRecipients = change }
+}
+
+// everyMember returns all members of a share, unless none of them may receive the message.
+func everyMember(sh *server.Share, chosen []*server.Subscription) []*server.Subscription {
+	if len(chosen) == 0 {
+		return nil
+	}
+	return sh.Members
 }
 
 // recipientsWithLeavers makes a defect that loses the second message after a
