@@ -66,7 +66,8 @@ func TestADeathInTheProfileNamesTheTrial_Integration(t *testing.T) {
 	tier.Integration(t)
 	t.Parallel()
 	const secondStartCrashes = `cd $MQTTCHECK_DIR; echo >>starts; [ $(wc -l <starts) -eq 2 ] && kill -SEGV $$; `
-	found := worstOf(t, secondStartCrashes+"frail {port} no-local")
+	// A second selector makes the run measure the whole profile.
+	found := worstOf(t, secondStartCrashes+"frail {port} no-local", "v5/3.12")
 	if len(found) != 2 || !strings.Contains(found[0].Title, "trial v5/profile/no-local") || triggerOf(found[0]) != "SUBSCRIBE" {
 		t.Fatalf("the findings are %+v", found)
 	}

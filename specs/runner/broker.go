@@ -41,7 +41,6 @@ func (p plan) connect(ctx context.Context, show *progress) (b *broker, err error
 	}
 	b.Broker = preflight.Supervisor(b.Target, supervisor.ProcessOf(b.process))
 	b.Broker.Hook = p.Restart
-	show.Status("measuring the profile")
 	b.Profile, err = b.Measure(ctx, p.selection.Versions)
 	return b, err
 }

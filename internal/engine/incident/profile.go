@@ -27,7 +27,12 @@ func (v *Investigator) Measure(ctx context.Context, versions []string) (p prefli
 	var fault *supervisor.Fault
 	ask := func() error {
 		trials = &trialLog{v: v}
-		ended := func(t preflight.Trial) string { return trials.add(ctx, t) }
+		ended := func(t preflight.Trial) string {
+			if t.Worked { // before that, the address may be no broker, which gets only an error
+				v.status("measuring the profile")
+			}
+			return trials.add(ctx, t)
+		}
 		p, err = preflight.Observe(ctx, v.Target, versions, preflight.Observer{Ended: ended, OnlyFeatures: v.OnlyFeatures})
 		v.Broker.Control = control.Connecting(v.Target, p.Offered).RoundTrip
 		fault = v.lookAlone(ctx)
