@@ -9,7 +9,6 @@ import (
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/fields"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
-	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
 // second is the length of a second of the protocol.
@@ -23,23 +22,16 @@ var timerFields = []string{
 // longestTimer returns the longest timer that a script sets and that can run out during a play, or 0.
 func (j *job) longestTimer(s script.Script) (longest time.Duration) {
 	const outOfReach = 30 // seconds
-	versions := map[int]wire.Version{}
-	for _, st := range s {
-		if st.Op == script.Open {
-			versions[st.Client] = st.Version
+	for _, f := range sentFields(s) {
+		seconds, _ := strconv.Atoi(f.Value)
+		if !slices.Contains(timerFields, f.Name) || seconds >= outOfReach {
+			continue
 		}
-		_, list, _ := fields.Decode(st.Bytes, versions[st.Client])
-		for _, f := range list {
-			seconds, _ := strconv.Atoi(f.Value)
-			if !slices.Contains(timerFields, f.Name) || seconds >= outOfReach {
-				continue
-			}
-			timer := time.Duration(seconds) * j.second()
-			if f.Name == "keep-alive" {
-				timer += timer / 2
-			}
-			longest = max(longest, timer)
+		timer := time.Duration(seconds) * j.second()
+		if f.Name == "keep-alive" {
+			timer += timer / 2
 		}
+		longest = max(longest, timer)
 	}
 	return longest
 }

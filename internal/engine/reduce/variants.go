@@ -160,17 +160,10 @@ func normalised(s script.Script) (normal script.Script) {
 
 // usesCommonNames tells whether a script has a topic, filter or Client Identifier that other plays may have too.
 func usesCommonNames(s script.Script) bool {
-	versions := map[int]wire.Version{}
-	for _, st := range s {
-		if st.Op == script.Open {
-			versions[st.Client] = st.Version
-		}
-		_, list, _ := fields.Decode(st.Bytes, versions[st.Client])
-		for _, f := range list {
-			isName := f.Name == "filter" || f.Name == "client-id" || f.Name == "topic" || f.Name == "will-topic"
-			if isName && f.Value != "" && !strings.Contains(f.Value, fields.Run) {
-				return true
-			}
+	for _, f := range sentFields(s) {
+		isName := f.Name == "filter" || f.Name == "client-id" || f.Name == "topic" || f.Name == "will-topic"
+		if isName && f.Value != "" && !strings.Contains(f.Value, fields.Run) {
+			return true
 		}
 	}
 	return false
@@ -215,4 +208,17 @@ func shapeOfName(f fields.Field) string {
 		return ordinaryLevels.ReplaceAllString(f.Value, "/")
 	}
 	return f.Value
+}
+
+// sentFields returns the fields of all packets that a script sends.
+func sentFields(s script.Script) (all fields.List) {
+	versions := map[int]wire.Version{}
+	for _, st := range s {
+		if st.Op == script.Open {
+			versions[st.Client] = st.Version
+		}
+		_, list, _ := fields.Decode(st.Bytes, versions[st.Client])
+		all = append(all, list...)
+	}
+	return all
 }
