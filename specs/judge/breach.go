@@ -36,7 +36,8 @@ const Close = wire.DISCONNECT
 // packet that a connection sends from a step of the history on.
 //
 // A CONNACK or SUBACK that grants it is proof at once. Otherwise the client has to have waited
-// for the close, since a server may answer some more packets first.
+// for the close, since a server may answer some more packets first. A PINGRESP may also overtake
+// the answer to the breach, so a breach that is still unanswered only counts as an absence.
 func (b Breach) Undetected(h wire.History, conn, from int) (Violation, bool) {
 	v, found := b.undetected(h, conn, from)
 	return v.identified(h.Steps), found
@@ -45,6 +46,7 @@ func (b Breach) Undetected(h wire.History, conn, from int) (Violation, bool) {
 func (b Breach) undetected(h wire.History, conn, from int) (Violation, bool) {
 	var sent, served *wire.Step
 	var client string
+	var answered bool
 	found := func(at *wire.Step, observed string) Violation {
 		return Violation{
 			Statement: b.Statement, Cause: "undetected-" + b.Kind, Client: client, Expected: b.expected(), Observed: observed,
@@ -71,9 +73,13 @@ func (b Breach) undetected(h wire.History, conn, from int) (Violation, bool) {
 			b.Statement = "v5/MQTT-3.1.4-1"
 		case s.Packet.Type == wire.PINGRESP:
 			served = s
+		case s.Kind == wire.StepReceived:
+			answered = true
 		case s.Kind != wire.StepWaited || !slices.Contains(s.Awaited, Close):
 		case served != nil:
-			return found(served, "the server kept the connection open and answered a later PINGREQ"), true
+			v := found(served, "the server kept the connection open and answered a later PINGREQ")
+			v.Absence = !answered && b.hasAnswer(sent.Bytes)
+			return v, true
 		default:
 			v := found(s, say("the connection was still open after %s", s.Wait))
 			v.Absence = true
@@ -84,6 +90,12 @@ func (b Breach) undetected(h wire.History, conn, from int) (Violation, bool) {
 		}
 	}
 	return Violation{}, false
+}
+
+// hasAnswer tells whether the server may find the error only when it prepares its answer.
+func (b Breach) hasAnswer(sent []byte) bool {
+	is := func(t wire.Type) bool { return len(sent) > 0 && wire.Type(sent[0]>>4) == t }
+	return b.Refusable || is(wire.SUBSCRIBE) || is(wire.UNSUBSCRIBE)
 }
 
 func (b Breach) expected() string {

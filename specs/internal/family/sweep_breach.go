@@ -66,11 +66,10 @@ func (b *breach) commit(p *play) {
 	declared.Statement = b.violates.in(p.v)
 	c, packet := b.prepare(p)
 	connected := c.accepted
-	var decided, answered bool
+	var decided bool
 	var pongs int
 	c.observe = func(r wire.Received) {
 		decided = decided || declared.RefusedBy(r.Packet) || declared.GrantedBy(r.Packet)
-		answered = answered || r.Type != wire.PINGRESP
 		// A broker may answer a PINGREQ ahead of the packet before it, so a second one follows.
 		if r.Type == wire.PINGRESP {
 			if pongs++; pongs == 1 {
@@ -100,11 +99,7 @@ func (b *breach) commit(p *play) {
 	began := time.Now()
 	defer p.turn.pause()()
 	p.until(wait, known)
-	grace := max(min(closeAfterServing, p.target.Timeout), p.target.Timeout/4)
-	if declared.Refusable && !answered { // a broker may process a subscription long after it has answered a PINGREQ
-		grace = p.target.Timeout
-	}
-	if p.until(grace, reacted) {
+	if p.until(max(min(closeAfterServing, p.target.Timeout), p.target.Timeout/4), reacted) {
 		return
 	}
 	c.Waited(time.Since(began).Round(100*time.Millisecond), judge.Close)
