@@ -78,7 +78,9 @@ func Play(ctx context.Context, s script.Script, o Options) *Log {
 		p.finish(ctx)
 	}
 	for _, w := range p.late {
-		log.Waits[w.index].Met = w.met()
+		met := w.met()
+		log.Waits[w.index].Met = met
+		log.Waits[w.index].Late = met
 	}
 	p.dropAll()
 	return p.log

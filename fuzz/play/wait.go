@@ -20,6 +20,8 @@ type Wait struct {
 	Step int // index in the script
 	// Met tells that the packets or the close arrived. Never has failed then, and any other step has passed.
 	Met bool
+	// Late tells that a lenient wait was met only after the script had gone on.
+	Late bool
 	// Event shows, in Options.Trace, the packet that met the wait, or else the moment at which it ended.
 	Event wire.EventID
 	// Closed tells that the broker had ended the connection by then, or had not accepted it.

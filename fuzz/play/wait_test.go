@@ -74,8 +74,14 @@ func TestAFailedWaitEndsTheScriptUnlessThePlayIsLenient(t *testing.T) {
 	if _, failed := strict.Failed(); !failed || len(strict.Began) != len(strict.Script)-1 {
 		t.Errorf("%d of %d steps were begun; failed: %v", len(strict.Began), len(strict.Script), failed)
 	}
-	if w, failed := playText(t, text, play.Options{Lenient: time.Second}).Failed(); failed {
+	lenient := playText(t, text, play.Options{Lenient: time.Second})
+	if w, failed := lenient.Failed(); failed {
 		t.Errorf("step %d fails, although its packet arrives before the end", w.Step)
+	}
+	for i, w := range lenient.Waits {
+		if last := i == len(lenient.Waits)-1; w.Late != last {
+			t.Errorf("step %d is late: %v", w.Step, w.Late)
+		}
 	}
 }
 

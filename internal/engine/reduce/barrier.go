@@ -23,8 +23,9 @@ func firstShowing[T any](j *job, forms []script.Script, try func(script.Script) 
 	var fenced, racing []script.Script
 	for _, s := range forms {
 		s = j.withReconnectPauses(s)
-		fenced = append(fenced, withBarriers(s))
-		if !sameScript(s, withBarriers(s)) {
+		ordered := withBarriers(s)
+		fenced = append(fenced, ordered)
+		if !sameScript(s, ordered) {
 			racing = append(racing, s)
 		}
 	}

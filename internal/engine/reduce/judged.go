@@ -206,7 +206,7 @@ func (j *job) reduceJudged(first sighting) (record.Reduction, error) {
 		if !played || !seen.shows {
 			seen, _ = firstThatShows(inEachPhase(j, s, look))
 		}
-		red, assertion, confirmed := j.confirm(seen, same, look)
+		red, assertion, confirmed := j.confirm(withoutLateWaits(seen, look), same, look)
 		if !confirmed {
 			continue
 		}
@@ -216,6 +216,27 @@ func (j *job) reduceJudged(first sighting) (record.Reduction, error) {
 		return red, nil
 	}
 	return record.Reduction{}, errNoRecurrence
+}
+
+// withoutLateWaits returns a play without the waits that were met only after the script had gone on, if that still
+// shows the fault. Their packets may depend on later steps, and a play that is not lenient would stop there.
+func withoutLateWaits(seen sighting, look func(script.Script) sighting) sighting {
+	if !seen.shows {
+		return seen
+	}
+	var late []int
+	for _, w := range seen.Log.Waits {
+		if w.Late {
+			late = append(late, w.Step)
+		}
+	}
+	if len(late) == 0 {
+		return seen
+	}
+	if prompt := look(normalised(withoutBarriers(without(seen.Script, late)))); prompt.shows {
+		return prompt
+	}
+	return seen
 }
 
 // confirm plays a reduced script with the whole timeout, and with an assertion if there is one.
