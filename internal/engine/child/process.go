@@ -60,6 +60,9 @@ func init() {
 // the endurance scenarios come near it.
 const childMemory = 200 << 20
 
+// childGCPercent is below Go's default, because the spare heap of dozens of waiting children adds up.
+const childGCPercent = 60
+
 // serve is the whole life of a child.
 func serve(arg string) error {
 	out := os.Stdout
@@ -79,6 +82,7 @@ func serve(arg string) error {
 		fallthrough
 	case runArg:
 		debug.SetMemoryLimit(childMemory)
+		debug.SetGCPercent(childGCPercent)
 		return newExecutor(os.Stdin, out, ownProcess{}).run()
 	case listClientArg:
 		register = registerAllClientChecks
