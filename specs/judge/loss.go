@@ -143,6 +143,9 @@ func (j *judge) lost(m *message, taken place, s *subscription) {
 	f.expected = say("%s, published at QoS %d, reaches the subscription %s", named(m.Content), m.Packet.QoS, quote(s.Filter))
 	f.general = !j.plain(m, s) || s.Ending < f.at
 	switch c := f.on; {
+	case m.Will && m.Seen < never && c != s.Conn:
+		// Another subscriber has the will, so the server has published it and then not queued it.
+		f.rule, f.general = lostOffline, true
 	case m.Will:
 		// For a subscriber that was offline, the will may have been published and then not queued.
 		f.rule, f.general = willMissing, f.general || c != s.Conn

@@ -107,6 +107,13 @@ var losses = []violation{
 	{"lost-on-resume MQTT-3.1.2-4 MQTT-3.1.2-5 absence general", func(s *stage) {
 		s.connect("c1", persistent).subscribe(topic, 1).leave().resume("c1").publish(msg("m", 1)).wait(wire.PUBLISH).misses()
 	}},
+	{"lost-on-resume MQTT-3.1.2-5 MQTT-4.5.0-1 absence general", func(s *stage) { // the will has been published
+		offline := s.connect("c1", persistent).subscribe(topic, 1).leave()
+		watcher := s.connect("c2").subscribe(topic, 1)
+		s.connect("c3", will()).cut()
+		watcher.deliver(msg("will", 1)).ping().later()
+		offline.resume("c1").wait(wire.PUBLISH).misses()
+	}},
 
 	{"overlap-qos MQTT-3.3.5-1 MQTT-3.3.4-2 absence general", loses("t/#", func(c client) {
 		c.subscribe(topic, 0).publish(msg("m", 2)).deliver(msg("m", 0))
