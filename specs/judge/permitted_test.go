@@ -21,6 +21,12 @@ var permitted = map[string]func(s *stage){
 		}
 		sub.get(msg("0", 1)).ended()
 	},
+	"0x92 may follow from the refusal of an earlier message with the same identifier": func(s *stage) {
+		sub, pub := inFlight(s, 2)
+		sub.send(coded(wire.PUBREC, 1, 0x80))
+		pub.publish(msg("n", 2))
+		sub.get(msg("n", 2)).send(ack(wire.PUBREC, 1)).get(coded(wire.PUBREL, 1, 0x92))
+	},
 	"nobody waited":      func(s *stage) { s.connect("c1").send(subscribeP).ping() },
 	"the wait was short": func(s *stage) { s.connect("c1").send(subscribeP).waitFor(time.Second, wire.SUBACK) },
 	"a copy with RETAIN 1 may precede the storing": func(s *stage) {

@@ -137,10 +137,15 @@ func unreleasedAt(s *session, r *request) (list []*transcript.Publication) {
 
 // deliverySaidUnknown judges 0x92 in the PUBREL of a message that the server has sent on the same connection.
 func (j *judge) deliverySaidUnknown(c *conn, known place) {
+	latest := map[uint16]*transcript.Flight{}
 	for _, d := range c.Deliveries {
-		f := d.Flight
+		f, before := d.Flight, latest[d.Packet.ID]
+		latest[d.Packet.ID] = f
 		if f == nil || f.Released >= known || f.Acked < d.At || f.Rejected || !j.own(d.Topic.Name) || !plainFlight(d) {
 			continue
+		}
+		if before != nil && before.Rejected && c.RoundTrip(before.Acked) > d.At {
+			continue // a server that reuses the identifier too early takes that refusal for this message's
 		}
 		if slices.Contains(wire.Codes(j.Steps[f.Released].Packet.Packet), identifierNotFound) {
 			j.report(finding{
