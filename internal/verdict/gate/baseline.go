@@ -109,6 +109,8 @@ func (b *Baseline) Flaky() int {
 type expectation struct {
 	passed       bool
 	known, flaky []Entry
+	// masked are the faults that the recordings could not see in the case, because a race struck first.
+	masked []Entry
 	choices      []Choice
 	accepted     map[string]bool
 	exempt       bool
@@ -120,6 +122,8 @@ func (b *Baseline) expectations() func(id string) expectation {
 	for _, e := range b.Entries {
 		byCase[e.Case] = append(byCase[e.Case], e)
 	}
+	known, races := b.distinctFaults(KnownFault), b.distinctFaults(FlakyFault)
+	isSteady := func(e Entry) bool { return !slices.ContainsFunc(races, e.Fault.mayBeRace) }
 	return func(id string) expectation {
 		x := expectation{passed: b.passed(id), accepted: b.Accepted}
 		entries := byCase[id]
@@ -139,8 +143,23 @@ func (b *Baseline) expectations() func(id string) expectation {
 				x.choices = append(x.choices, e.Choice)
 			}
 		}
+		if !x.passed && len(x.known) > 0 && !slices.ContainsFunc(x.known, isSteady) {
+			x.masked = known
+		}
 		return x
 	}
+}
+
+// distinctFaults returns one entry for each fault that the entries of a kind have.
+func (b *Baseline) distinctFaults(kind EntryKind) (list []Entry) {
+	seen := map[Fault]bool{}
+	for _, e := range b.Entries {
+		if e.Kind == kind && !seen[e.Fault] {
+			seen[e.Fault] = true
+			list = append(list, e)
+		}
+	}
+	return list
 }
 
 func (x expectation) guarded() bool { return !x.exempt && (x.passed || len(x.known) > 0) }
@@ -152,7 +171,8 @@ func accepting(entries []Entry, f Fault) bool {
 // newFaults returns the faults of a play that the baseline does not have for the case.
 func (x expectation) newFaults(p Play) []Fault {
 	return filter(p.Faults, func(f Fault) bool {
-		return !x.exempt && !x.accepted[f.Statement] && !accepting(x.known, f) && !accepting(x.flaky, f)
+		listed := accepting(x.known, f) || accepting(x.flaky, f) || accepting(x.masked, f)
+		return !x.exempt && !x.accepted[f.Statement] && !listed
 	})
 }
 

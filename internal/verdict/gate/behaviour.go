@@ -63,6 +63,12 @@ func (f Fault) accepts(seen Fault) bool {
 	return seen.Rule == "" || f.sameAs(seen) && (f.Verdict == record.Fail || seen.Verdict == record.Warn)
 }
 
+// mayBeRace tells whether a fault may be that of a flaky entry. A race can strike any type of packet.
+func (f Fault) mayBeRace(flaky Entry) bool {
+	f.Packet = flaky.Fault.Packet
+	return flaky.Fault.accepts(f)
+}
+
 // noStatement stands in the text of a fault that has no statement.
 const noStatement = "-"
 
