@@ -110,10 +110,10 @@ type expectation struct {
 	passed       bool
 	known, flaky []Entry
 	// masked are the faults that the recordings could not see in the case, because a race struck first.
-	masked []Entry
-	choices      []Choice
-	accepted     map[string]bool
-	exempt       bool
+	masked   []Entry
+	choices  []Choice
+	accepted map[string]bool
+	exempt   bool
 }
 
 // expectations returns a look-up by the id of a case.

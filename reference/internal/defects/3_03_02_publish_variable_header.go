@@ -258,14 +258,7 @@ var publishHeaderDefects = []Defect{
 			"v311/MQTT-3.3.2-3", "v5/MQTT-3.3.2-3", "v311/4.7.3-leading-trailing-slash",
 			"v5/4.7.3-leading-trailing-slash",
 		},
-		apply: func(f *faults) {
-			f.StoredFilter = func(filter string) string {
-				if wild(filter) {
-					return filter
-				}
-				return filter + "/#"
-			}
-		},
+		apply: alsoMatch(func(filter, name string) bool { return !wild(filter) && strings.HasPrefix(name, filter+"/") }),
 	},
 	{
 		Name: "response-topic-dropped", Shows: Run,
