@@ -58,13 +58,22 @@ func (l line) code(t Type, code byte) line {
 	return append(l, words.Code(t.String(), code, t != CONNACK || code == 0 || code >= 0x80))
 }
 
-// codes adds those of a SUBACK or UNSUBACK; of a long list only the number.
+// codes adds the codes of a SUBACK or UNSUBACK, and counts a code that is repeated. Of a long list it adds
+// only the number.
 func (l line) codes(t Type, list []byte) line {
 	if len(list) > most {
 		return l.add(true, "%d codes", len(list))
 	}
-	for _, code := range list {
-		l = l.code(t, code)
+	for len(list) > 0 {
+		times := 1
+		for times < len(list) && list[times] == list[0] {
+			times++
+		}
+		l = l.code(t, list[0])
+		if times > 1 {
+			l[len(l)-1] += fmt.Sprintf(" (%d times)", times)
+		}
+		list = list[times:]
 	}
 	return l
 }
