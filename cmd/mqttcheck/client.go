@@ -97,7 +97,7 @@ func (a *app) client(cmd *cobra.Command, f clientFlags, args []string) error {
 		return exitf(exitUsage, "--start takes the whole command as one argument: put it in quotes, as in --start 'python3 echo.py {url}'")
 	}
 	if err != nil {
-		return exitf(exitUsage, "%w", err)
+		return exitf(exitUsage, "%w", withSearchHint(err, args, "list --client"))
 	}
 	if len(urls) > 0 {
 		return exitf(exitUsage, "client takes no URL, since mqttcheck is the server: give --start or --listen, or test a broker with mqttcheck run")

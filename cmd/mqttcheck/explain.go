@@ -21,51 +21,82 @@ import (
 
 func (a *app) explainCommand() *cobra.Command {
 	return &cobra.Command{
-		Use:   "explain STATEMENT",
+		Use:   "explain STATEMENT|WORD",
 		Short: "Show a statement with an example exchange, its checks and its defects",
 		Long: "Shows a statement, an example exchange, its checks with the features that they need, and\n" +
 			"the defects that violate it. The example is recorded by running one of the checks against the\n" +
 			"embedded reference broker. Given a check id, it explains that check's statement and uses the\n" +
-			"check as the example.",
+			"check as the example.\n\n" +
+			"Given a word or phrase, it searches as mqttcheck list does. If several statements match, it\n" +
+			"shows the best matches by version and section.",
 		GroupID: "understand",
-		Example: "  mqttcheck explain v5/MQTT-3.3.1-3",
-		Args:    arguments(1, 1, "explain takes one statement, such as v5/MQTT-3.3.1-3"),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			all, err := scheduler.Checks()
-			if err != nil {
-				return exitOf(err)
-			}
-			ofClients, err := scheduler.ClientChecks()
-			if err != nil {
-				return exitOf(err)
-			}
-			st, err := statementOf(args[0], slices.Concat(all, ofClients))
-			if err != nil {
-				return err
-			}
-			checks := catalog.Citing(all, st.Key)
-			candidates := checks
-			if i := slices.IndexFunc(checks, func(c scheduler.Check) bool { return c.ID == args[0] }); i >= 0 {
-				candidates = checks[i : i+1]
-			}
-			ctx, _, release := interruptible(cmd.Context())
-			defer release()
-			shown, err := recordExample(ctx, st.Key, simplest(st.Key, candidates))
-			if err != nil {
-				return exitOf(err)
-			}
-			return printText(cmd, func(w io.Writer, o reports.TextOptions) error {
-				page := explanation{options: o}
-				page.rule(st)
-				page.example(shown)
-				page.checks(st, checks)
-				page.defects(st)
-				page.clientChecks(catalog.Citing(ofClients, st.Key))
-				_, err := io.WriteString(w, page.String())
-				return err
-			})
-		},
+		Example: "  mqttcheck explain v5/MQTT-3.3.1-3\n  mqttcheck explain shared\n  mqttcheck explain 'keep alive'",
+		Args:    arguments(1, 0, explainTakes),
+		RunE:    explain,
 	}
+}
+
+const explainTakes = "explain takes one statement, such as v5/MQTT-3.3.1-3, or a word, such as retained"
+
+// explain is the command explain.
+func explain(cmd *cobra.Command, args []string) error {
+	phrase, others := splitPhrase(args)
+	if len(args) > 1 && len(others) > 0 {
+		return exitf(exitUsage, explainTakes)
+	}
+	all, err := scheduler.Checks()
+	if err != nil {
+		return exitOf(err)
+	}
+	if phrase == "" {
+		return explainStatement(cmd, args[0], all)
+	}
+	matches := catalog.Search(phrase, all)
+	switch len(matches) {
+	case 0:
+		return noMatch(phrase)
+	case 1:
+		return explainStatement(cmd, matches[0].Key, all)
+	}
+	return printText(cmd, func(w io.Writer, o reports.TextOptions) error {
+		page := explanation{options: o}
+		page.subject(phrase, matches, all)
+		_, err := io.WriteString(w, page.String())
+		return err
+	})
+}
+
+// explainStatement explains the statement that a key or the id of a check names.
+func explainStatement(cmd *cobra.Command, name string, all []scheduler.Check) error {
+	ofClients, err := scheduler.ClientChecks()
+	if err != nil {
+		return exitOf(err)
+	}
+	st, err := statementOf(name, slices.Concat(all, ofClients))
+	if err != nil {
+		return err
+	}
+	checks := catalog.Citing(all, st.Key)
+	candidates := checks
+	if i := slices.IndexFunc(checks, func(c scheduler.Check) bool { return c.ID == name }); i >= 0 {
+		candidates = checks[i : i+1]
+	}
+	ctx, _, release := interruptible(cmd.Context())
+	defer release()
+	shown, err := recordExample(ctx, st.Key, simplest(st.Key, candidates))
+	if err != nil {
+		return exitOf(err)
+	}
+	return printText(cmd, func(w io.Writer, o reports.TextOptions) error {
+		page := explanation{options: o}
+		page.rule(st)
+		page.example(shown)
+		page.checks(st, checks)
+		page.defects(st)
+		page.clientChecks(catalog.Citing(ofClients, st.Key))
+		_, err := io.WriteString(w, page.String())
+		return err
+	})
 }
 
 // statementOf returns the statement with a key, or the one that a check is about.

@@ -48,17 +48,22 @@ func (a *app) listCommand() *cobra.Command {
 	var untested, forClient bool
 	var path string
 	cmd := &cobra.Command{
-		Use:     "list [SELECTOR...]",
-		Short:   "List the statements and their checks",
+		Use:     "list [SELECTOR...] [WORD...]",
+		Short:   "List or search the statements and their checks",
 		GroupID: "understand",
 		Long: "Lists the statements of the specification, or those that the selectors match: a version\n" +
 			"(v5), a section (v5/3.3), a statement (v5/MQTT-3.3.1-4), or a check id for the statements\n" +
 			"that it tests. A key that begins with a section is a requirement without an OASIS number.\n\n" +
+			"A word or phrase, such as shared or 'keep alive', is searched for in the keys, section titles\n" +
+			"and summaries of the statements. If few match, the names of their checks are searched too.\n" +
+			"Case is ignored, and the beginning of a word is enough: retain finds \"retained\". Selectors\n" +
+			"narrow the search.\n\n" +
 			"The level is the specification's keyword: MUST, SHOULD or MAY. A numbered statement without\n" +
 			"a keyword, and anything defined as an error, counts as MUST; other rules are STATED.\n\n" +
 			"A statement without a check is followed by the reason. A Reason Code that is \"noted\" cannot\n" +
 			"be provoked: a run only reports whether the broker sent it.",
-		Example: "  mqttcheck list v5/3.3\n  mqttcheck list -V 3.1.1 --untested\n  mqttcheck list --json statements.json",
+		Example: "  mqttcheck list v5/3.3\n  mqttcheck list shared\n  mqttcheck list v5 'keep alive'\n" +
+			"  mqttcheck list -V 3.1.1 --untested\n  mqttcheck list --json statements.json",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			keys, err := protocol.Parse(versionFlag)
 			if err != nil {
@@ -81,9 +86,10 @@ func (a *app) listCommand() *cobra.Command {
 }
 
 // catalogue returns the statements of versions (all, when there are none) that
-// the selectors name.
+// the selectors among the arguments name, and that match the words among them.
 func catalogue(versionKeys, args []string, untested, forClient bool) ([]listed, error) {
-	selectors, err := target.ParseSelectors(args)
+	phrase, others := splitPhrase(args)
+	selectors, err := target.ParseSelectors(others)
 	if err != nil {
 		return nil, err
 	}
@@ -109,9 +115,18 @@ func catalogue(versionKeys, args []string, untested, forClient bool) ([]listed, 
 		}
 		row := rowOf(st, checks)
 		named := len(selectors) == 0 || wanted.Statements[st.Key] || slices.ContainsFunc(row.CheckIDs, func(id string) bool { return wanted.Checks[id] })
-		if named && (!untested || len(row.Checks) == 0) {
+		if named {
 			rows = append(rows, row)
 		}
+	}
+	if phrase != "" {
+		rows, err = rowsWithPhrase(rows, phrase, checks)
+		if err != nil {
+			return nil, err
+		}
+	}
+	if untested {
+		rows = slices.DeleteFunc(rows, func(row listed) bool { return len(row.Checks) > 0 })
 	}
 	return rows, nil
 }

@@ -109,7 +109,7 @@ func (f *runFlags) addOutputs(flags *pflag.FlagSet) {
 func (a *app) run(cmd *cobra.Command, f runFlags, args []string) error {
 	urls, selectors, err := target.Split(args)
 	if err != nil {
-		return exitf(exitUsage, "%w", err)
+		return exitf(exitUsage, "%w", withSearchHint(err, args, "list"))
 	}
 	for _, s := range selectors {
 		f.Select = append(f.Select, s.Text)
