@@ -6,6 +6,7 @@ dist: dist/release
 before:
   hooks:
     - packaging/completions.sh dist/completions
+    - packaging/docs.sh
 
 builds:
   - main: ./cmd/mqttcheck
@@ -23,9 +24,7 @@ archives:
     format_overrides:
       - {goos: windows, formats: [zip]}
     files:
-      - LICENSE
-      - README.md
-      - CHANGELOG.md
+      - {src: dist/_docs/**, dst: .}
       - {src: dist/completions/*, dst: completions, strip_parent: true}
 
 checksum:
@@ -46,6 +45,7 @@ nfpms:
       - {src: dist/completions/mqttcheck.bash, dst: /usr/share/bash-completion/completions/mqttcheck}
       - {src: dist/completions/mqttcheck.zsh, dst: /usr/share/zsh/vendor-completions/_mqttcheck}
       - {src: dist/completions/mqttcheck.fish, dst: /usr/share/fish/vendor_completions.d/mqttcheck.fish}
+      - {src: dist/_docs, dst: /usr/share/doc/mqttcheck, type: tree}
       - {src: LICENSE, dst: /usr/share/doc/mqttcheck/copyright}
 
 changelog:

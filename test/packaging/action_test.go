@@ -1,4 +1,5 @@
-// Package packaging tests the scripts of the GitHub Action. installed.sh tests the packages.
+// Package packaging tests the scripts of the GitHub Action, and the list of shipped pages.
+// installed.sh tests the packages.
 package packaging
 
 import (

@@ -32,6 +32,12 @@ works() {
   grep -q MQTT-3.3.1-3 mqttcheck-out/report.html
 }
 
+# The archive and the Debian package have exactly the tracked files of packaging/docs.txt as documentation.
+(cd "$repository" && xargs git ls-files -- <packaging/docs.txt) | sort >tracked
+tar -tzf "$release"/*.tar.gz | grep -v -e '^mqttcheck$' -e '^completions/' | sort | diff tracked -
+dpkg-deb --fsys-tarfile "$release"/*.deb | tar -t | sed -n 's|^\./usr/share/doc/mqttcheck/\(.*[^/]\)$|\1|p' |
+  grep -v '^copyright$' | sort | diff tracked -
+
 # The Debian package, with its completion.
 "${root[@]}" dpkg -i "$release"/*.deb
 (PATH=/usr/bin:/bin works)
