@@ -44,6 +44,8 @@ type Conn struct {
 	// Doubt is where the client first violates a rule, or sends what a server may read as
 	// it likes. From there on nothing is owed to it, and what it sends may take effect or not.
 	Doubt Place
+	// Invalid is the first packet that surely violates a rule. It is never before Doubt.
+	Invalid Place
 	// StrayAck is its first PUBACK or PUBCOMP for no delivery, and OtherDoubt its first
 	// Doubt for another reason.
 	StrayAck, OtherDoubt Place
@@ -136,7 +138,7 @@ func newConn(index int, info wire.ConnInfo, s *Server) *Conn {
 	c := &Conn{
 		ConnInfo: info, Index: index, Server: s, Session: newSession(nil),
 		Asked: Never, Answered: Never, Accepted: Never,
-		Doubt: Never, StrayAck: Never, OtherDoubt: Never, Excuse: Never, Garbled: Never,
+		Doubt: Never, Invalid: Never, StrayAck: Never, OtherDoubt: Never, Excuse: Never, Garbled: Never,
 		Disconnected: Never, Dismissed: Never, Cut: Never, Dropped: Never, Ended: Never,
 		waits: map[wire.Type]Wait{}, idleWaits: map[wire.Type]Wait{}, pending: map[awaited][]*Request{},
 		aliases: map[uint32]topicAlias{}, serverAliases: map[uint32]string{}, strayAcks: map[uint16]bool{},
@@ -232,6 +234,11 @@ func (c *Conn) waited(at Place, kinds []wire.Type) {
 	}
 }
 
+func (c *Conn) violate(at Place) {
+	c.Invalid = min(c.Invalid, at)
+	c.doubt(at)
+}
+
 func (c *Conn) doubt(at Place) {
 	c.OtherDoubt = min(c.OtherDoubt, at)
 	c.spreadDoubt(at)
@@ -291,7 +298,7 @@ func (c *Conn) disconnect(at Place, p wire.Disconnect) {
 	}
 	// [v5/3.14.2.2.2-session-expiry-raised-from-zero]
 	if p.Properties.Number(wire.SessionExpiryInterval, 0) > 0 && (c.Connect == nil || c.Connect.Properties.Number(wire.SessionExpiryInterval, 0) == 0) {
-		c.doubt(at)
+		c.violate(at)
 	}
 	c.Disconnected, c.Disconnect = at, p
 }

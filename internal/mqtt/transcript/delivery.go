@@ -148,7 +148,7 @@ func (c *Conn) acknowledge(at Place, p wire.Ack) {
 			return
 		}
 	default:
-		c.doubt(at)
+		c.violate(at)
 		return
 	}
 	if f.Over == Never {

@@ -16,6 +16,39 @@ func parse(raw []byte, v wire.Version) (p wire.Packet, legal bool) {
 	return p, err == nil && wellFormed(p, raw, v) && legalFields(p, v)
 }
 
+// onlyUnusual tells whether a packet that is not legal may still be valid: it has a very long or deep Topic Name,
+// or belongs to enhanced authentication, whose rules depend on the method.
+func (c *Conn) onlyUnusual(p wire.Packet, raw []byte) bool {
+	v := c.Version
+	authenticates := func(connect *wire.Connect) bool {
+		_, namesMethod := connect.Properties.First(wire.AuthenticationMethod)
+		return namesMethod
+	}
+	flattened := func(name string) string {
+		if name != "" && legalText(name) && !strings.ContainsAny(name, "+#") {
+			return "t"
+		}
+		return name
+	}
+	switch p := p.(type) {
+	case wire.Auth:
+		return wellFormed(p, raw, v) && c.Connect != nil && authenticates(c.Connect)
+	case wire.Publish:
+		whole := wellFormed(p, raw, v)
+		p.Topic = flattened(p.Topic)
+		return whole && legalFields(p, v)
+	case wire.Connect:
+		whole := wellFormed(p, raw, v)
+		if p.Will != nil {
+			will := *p.Will
+			will.Topic = flattened(will.Topic)
+			p.Will = &will
+		}
+		return whole && (authenticates(&p) || legalFields(p, v))
+	}
+	return false
+}
+
 // wellFormed tells whether flags and lengths are as an encoder writes them.
 func wellFormed(p wire.Packet, raw []byte, v wire.Version) bool {
 	canonical := p.Append(nil, v)
@@ -145,16 +178,22 @@ var sharingPrefixes = []string{"$share", "$SHARE", "$queue", "$$"}
 // parseFilter takes a Topic Filter apart [sections 4.7.1 and 4.8.2]. It is not ok if it is
 // invalid, or if its meaning is implementation-defined.
 func parseFilter(text string, v wire.Version) (pattern string, shared, ok bool) {
+	pattern, shared, valid := splitFilter(text, v)
+	group := strings.TrimSuffix(strings.TrimPrefix(text, "$share/"), "/"+pattern)
+	mayBeShared := slices.ContainsFunc(sharingPrefixes, func(prefix string) bool { return strings.HasPrefix(pattern, prefix) })
+	return pattern, shared, valid && modest(pattern) && !mayBeShared && (!shared || modest(group))
+}
+
+// splitFilter is parseFilter for every filter that the specification permits.
+func splitFilter(text string, v wire.Version) (pattern string, shared, valid bool) {
 	pattern = text
 	if rest, found := strings.CutPrefix(text, "$share/"); found && v == wire.V5 {
 		var group string
 		group, pattern, _ = strings.Cut(rest, "/")
-		if shared = true; !legalTopic(group) {
+		shared = true
+		if group == "" || strings.ContainsAny(group, "+#") {
 			return pattern, true, false
 		}
-	}
-	if !modest(pattern) || slices.ContainsFunc(sharingPrefixes, func(prefix string) bool { return strings.HasPrefix(pattern, prefix) }) {
-		return pattern, shared, false
 	}
 	levels := strings.Split(pattern, "/")
 	for i, level := range levels {
@@ -162,5 +201,5 @@ func parseFilter(text string, v wire.Version) (pattern string, shared, ok bool) 
 			return pattern, shared, false
 		}
 	}
-	return pattern, shared, true
+	return pattern, shared, pattern != "" && legalText(text)
 }

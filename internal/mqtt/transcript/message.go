@@ -93,7 +93,7 @@ func (t *Transcript) message(c *Conn, at Place, p wire.Publish) *Message {
 		c.Server.payloads[p.Payload] = m
 	}
 	if uint32(p.QoS) > c.Limit(wire.MaximumQoS, 2) || p.Retain && c.Limit(wire.RetainAvailable, 1) == 0 {
-		c.doubt(at)
+		c.violate(at)
 	}
 	misformatted := p.Properties.Number(wire.PayloadFormatIndicator, 0) == 1 && !utf8.ValidString(p.Payload)
 	m.Droppable = misformatted || strings.HasPrefix(p.Topic, "$") || len(p.Payload) > ordinarySize
@@ -120,7 +120,7 @@ func (t *Transcript) publish(c *Conn, at Place, p wire.Publish, size int) {
 			c.aliases[alias.Int] = mapping
 		}
 		if p.Topic = mapping.topic; p.Topic == "" || alias.Int > c.Limit(wire.TopicAliasMaximum, 0) {
-			c.doubt(at)
+			c.violate(at)
 		}
 	}
 	if p.QoS != 1 && p.QoS != 2 {
@@ -136,7 +136,7 @@ func (t *Transcript) publish(c *Conn, at Place, p wire.Publish, size int) {
 	case same && pub.on == c:
 		c.excuse(at) // [v5/MQTT-4.4.0-1]
 	case !same && c.identifierInUse(p.ID):
-		c.doubt(at)
+		c.violate(at)
 	}
 	repeat := same && p.QoS == 2 && pub.Conn.Run == c.Run && t.Failed > at
 	if repeat {
@@ -156,7 +156,7 @@ func (t *Transcript) publish(c *Conn, at Place, p wire.Publish, size int) {
 		c.receiving += int(p.QoS - 1)
 	}
 	if uint32(c.publishing) > c.Limit(wire.ReceiveMaximum, 65535) {
-		c.doubt(at)
+		c.violate(at)
 	}
 	if !c.V5() && c.publishing > 1 { // MQTT 3.1.1 cannot announce a Receive Maximum
 		pub.Droppable = pub.Droppable || c.publishing > ordinaryUnacked || c.receiving > int(p.QoS-1)
@@ -185,7 +185,7 @@ func (c *Conn) release(at Place, p wire.Ack) {
 		c.unreleased = c.unreleased[1:]
 	}
 	if len(c.unreleased) > 0 && c.unreleased[0] != pub {
-		c.doubt(at) // [v5/MQTT-4.6.0-4]
+		c.violate(at) // [v5/MQTT-4.6.0-4]
 	}
 	r.Publication, pub.Released = pub, min(pub.Released, at)
 }

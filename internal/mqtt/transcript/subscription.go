@@ -59,10 +59,14 @@ func (s *Subscription) holds(c *Conn, at Place) bool {
 
 func (c *Conn) filter(at Place, text string) *Filter {
 	pattern, shared, ok := parseFilter(text, c.Version)
-	if !ok || c.Next != nil {
+	if !ok {
 		c.doubt(at)
+		if _, _, valid := splitFilter(text, c.Version); !valid {
+			c.violate(at)
+		}
 	}
 	if c.Next != nil {
+		c.doubt(at)
 		c.Next.Session.Doubt = min(c.Next.Session.Doubt, at)
 	}
 	s := c.Session
@@ -81,7 +85,7 @@ func (c *Conn) filter(at Place, text string) *Filter {
 
 func (c *Conn) change(at Place, sent, awaits wire.Type, id uint16) *Request {
 	if c.identifierInUse(id) {
-		c.doubt(at)
+		c.violate(at)
 	}
 	c.Session.changing++
 	return c.request(at, sent, awaits, id)
@@ -99,7 +103,7 @@ func (t *Transcript) subscribe(c *Conn, at Place, p wire.Subscribe) {
 		if f.Shared && (s.NoLocal || c.Limit(wire.SharedSubscriptionAvailable, 1) == 0) ||
 			f.Wildcard() && c.Limit(wire.WildcardSubscriptionAvailable, 1) == 0 ||
 			s.Identifier != 0 && c.Limit(wire.SubscriptionIdentifierAvailable, 1) == 0 {
-			c.doubt(at)
+			c.violate(at)
 		}
 		for _, old := range f.open {
 			s.Replaces = s.Replaces || old.holds(c, at)

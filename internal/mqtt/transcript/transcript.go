@@ -164,8 +164,12 @@ func (t *Transcript) sent(c *Conn, at Place, b []byte) {
 func (t *Transcript) packet(c *Conn, at Place, raw []byte) {
 	p, legal := parse(raw, c.Version)
 	_, connect := p.(wire.Connect)
-	if !legal || connect != (len(c.Sent) == 0) || c.Disconnected < Never ||
-		uint64(len(raw)) > uint64(c.Limit(wire.MaximumPacketSize, math.MaxUint32)) {
+	misplaced := connect != (len(c.Sent) == 0) || c.Disconnected < Never
+	tooLarge := uint64(len(raw)) > uint64(c.Limit(wire.MaximumPacketSize, math.MaxUint32))
+	switch {
+	case misplaced || tooLarge || !legal && !c.onlyUnusual(p, raw):
+		c.violate(at)
+	case !legal:
 		c.doubt(at)
 	}
 	c.Sent = append(c.Sent, Sent{At: at, Type: wire.Type(raw[0] >> 4), Size: len(raw)})
