@@ -24,6 +24,7 @@ func (n Named) Of() string { return n.programName() }
 type comparison struct {
 	Subject    subject // of all results
 	Results    []comparedResult
+	Guarantees []comparedGuarantee
 	Changes    *changes // of exactly two results
 	Sections   []comparedSection
 	Features   []comparedFact
@@ -39,8 +40,7 @@ type comparedResult struct {
 	Counts       Counts
 	Caveats      []string // why its numbers are not those of an ordinary whole run
 	Partial      bool
-	Only         string   // the protocol version, if only one was tested
-	Worst        []string // the titles of its first failures
+	Only         string // the protocol version, if only one was tested
 	Run          Run
 	Tool         string
 }
@@ -81,7 +81,7 @@ func compare(results []Named) (comparison, error) {
 		return comparison{}, err
 	}
 	c := comparison{
-		Subject:  s,
+		Subject: s, Guarantees: comparedGuarantees(results),
 		Sections: comparedSections(results), Features: comparedFeatures(results),
 		Announced: comparedAnnounced(results), Behaviours: comparedBehaviours(results),
 	}
@@ -96,7 +96,7 @@ func compare(results []Named) (comparison, error) {
 		}
 		c.Results = append(c.Results, comparedResult{
 			Name: clip(oneLine(r.Name), 60), Broker: r.programName(), Counts: r.Summary.ByVerdict,
-			Caveats: caveats, Partial: r.Run.Partial || len(r.Run.Selectors) > 0, Only: r.onlyVersion(), Worst: r.worst(),
+			Caveats: caveats, Partial: r.Run.Partial || len(r.Run.Selectors) > 0, Only: r.onlyVersion(),
 			Run: r.Run, Tool: clip(oneLine(r.Tool.Version), 60),
 		})
 	}
@@ -164,17 +164,6 @@ func (r Result) onlyVersion() string {
 		return ""
 	}
 	return strings.TrimPrefix(clip(VersionName(tested[0]), 20), "MQTT ")
-}
-
-func (r Result) worst() []string {
-	const most = 5
-	var titles []string
-	for _, f := range r.Findings {
-		if f.verdict() == Fail && len(titles) < most {
-			titles = append(titles, clip(oneLine(f.Title), 200))
-		}
-	}
-	return titles
 }
 
 // incident returns the first finding of a kind.

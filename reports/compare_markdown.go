@@ -10,8 +10,8 @@ import (
 // maxComment is what GitHub takes in a comment.
 const maxComment = 65_536
 
-// CompareMarkdown writes the results side by side for a comment or a job summary: their
-// numbers, what changed between two, and the rows on which they differ, as far as a
+// CompareMarkdown writes the results side by side for a comment or a job summary: their guarantees with
+// the findings, their numbers, what changed between two, and the rows on which they differ, as far as a
 // comment on GitHub has room for them.
 func CompareMarkdown(w io.Writer, results []Named) error {
 	c, err := compare(results)
@@ -22,10 +22,13 @@ func CompareMarkdown(w io.Writer, results []Named) error {
 	for _, r := range c.Results {
 		m.names = append(m.names, markdownText(r.Name))
 	}
+	fmt.Fprintf(&m.b, "### MQTT conformance: %d results compared\n\n", len(c.Results))
+	m.guarantees(c)
 	m.overview(c)
 	if c.Changes != nil {
 		m.changes(c)
 	}
+	m.guaranteeFindings(c)
 	m.facts("Features that differ", "Feature", c.Features)
 	m.facts(c.Subject.Greeting()+" properties that differ", "Property", c.Announced)
 	m.sections(c)
@@ -75,8 +78,7 @@ func (m *comparisonMarkdown) overview(c comparison) {
 		rows = append(rows, tableRow(m.names[i], markdownCode(r.Broker), fmt.Sprint(r.Counts.Fail), fmt.Sprint(r.Counts.Warn),
 			fmt.Sprint(r.Counts.Pass), fmt.Sprint(r.Counts.Unsupported), fmt.Sprint(other), markdownText(strings.Join(r.Caveats, "; "))))
 	}
-	m.block(fmt.Sprintf("### MQTT conformance: %d results compared\n\n", len(rows))+
-		"| Result | "+c.Subject.Heading()+" | Violated | Warnings | Passed | Unsupported | Other | Note |\n"+
+	m.block("| Result | "+c.Subject.Heading()+" | Violated statements | Warnings | Passed | Unsupported | Other | Note |\n"+
 		"|---|---|--:|--:|--:|--:|--:|---|\n",
 		rows, "\n"+c.Sentence()+"\n\n")
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/base/layout"
 )
 
-// CompareText writes the numbers of each result, the features, statements and behaviour
+// CompareText writes the guarantees and numbers of each result, the features, statements and behaviour
 // on which they differ, and what changed between two results.
 func CompareText(w io.Writer, results []Named, o TextOptions) error {
 	c, err := compare(results)
@@ -17,6 +17,8 @@ func CompareText(w io.Writer, results []Named, o TextOptions) error {
 	}
 	t := &comparisonText{comparison: c, textReport: newText(w, Result{}, o)}
 	t.layOut()
+	t.guaranteeTable()
+	t.guaranteeFindings()
 	t.facts("Features that differ", c.Features)
 	t.facts(c.Subject.Greeting()+" properties that differ", c.Announced)
 	t.behaviours()

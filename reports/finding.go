@@ -22,9 +22,14 @@ type Finding struct {
 	Title string `json:"title"`
 	// Severity is "critical", "failure" or "warning".
 	Severity Severity `json:"severity"`
-	// Category orders the findings of one severity: "crash", "loss", "wrong-delivery",
+	// Category is the kind of harm: "crash", "loss", "wrong-delivery",
 	// "wrong-response", "missing-validation" or "timing".
 	Category Category `json:"category"`
+	// Peer is "conforming" if clients that keep to the protocol can meet the fault, and "violating" if a client has to
+	// violate the protocol first. In the result of a client it describes the server. It is absent without an exchange.
+	Peer Peer `json:"peer,omitempty"`
+	// Guarantees are the ids of the guarantees that it breaks, such as "qos1". A campaign has none.
+	Guarantees []string `json:"guarantees,omitempty"`
 	// Expected is what the specification asks for in the trace.
 	Expected string `json:"expected,omitempty"`
 	// Observed is what the broker did instead.
@@ -99,6 +104,11 @@ func (f Finding) statement() string {
 	return f.Statements[0]
 }
 
+// findingKey tells findings apart, also in a file whose ids are not unique.
+type findingKey struct{ id, title string }
+
+func (f Finding) key() findingKey { return findingKey{f.ID, f.Title} }
+
 // incidents returns the findings that no verdict of a statement accounts for.
 func (r Result) incidents() []Finding {
 	return slices.DeleteFunc(slices.Clone(r.Findings), func(f Finding) bool { return f.Kind == Violation })
@@ -134,11 +144,7 @@ func (r *Result) orderFindings() {
 			}
 		}
 	}
-	slices.SortStableFunc(r.Findings, func(a, b Finding) int {
-		return cmp.Or(
-			cmp.Compare(slices.Index(severities, a.Severity), slices.Index(severities, b.Severity)),
-			cmp.Compare(slices.Index(categories, a.Category), slices.Index(categories, b.Category)))
-	})
+	r.rankFindings()
 }
 
 // Severity is how much a finding weighs.

@@ -29,6 +29,7 @@ type reportPage struct {
 	Head                    headline
 	Name, Versions, Command string
 	Levels                  []string
+	Guarantees              []guaranteeRow
 	Cards                   []*findingCard
 	Sections                []pageSection
 	Unsettled               []*statementCard // inconclusive or in error
@@ -39,12 +40,15 @@ type reportPage struct {
 	Left                    *leftoverNote
 	Gate                    *gateView
 	Facts                   []pair // of a campaign
+
+	anchors map[findingKey]string // of the cards
 }
 
 // findingCard is a finding with what the page shows beside its fields.
 type findingCard struct {
 	Finding
 	Anchor, Harm string
+	Occurs       string
 	Verdict      Verdict
 	Since        string // "new", "known" or ""
 	Rules        []Statement
@@ -89,10 +93,15 @@ func newReportPage(r Result) *reportPage {
 		Levels:  levels(r.Summary), Features: r.featuresByVersion(), Behaviours: r.behaviours(), Left: r.leftoverNote(),
 		NotCounted: r.excusedLines(), Gate: r.gateView(TextOptions{}),
 		Facts: r.campaignFacts(), Subject: r.subject(), EndHeading: lastOutputHeading, EndOutput: r.lastOutput(),
+		Guarantees: r.guarantees(), anchors: map[findingKey]string{},
 	}
 	lookUp, again := statementsByID(r), r.rerun()
 	findingsOf, taken := map[string][]*findingCard{}, map[string]int{}
-	for _, f := range slices.Concat(r.triage()) {
+	ordered := r.Findings
+	if r.Baseline != nil { // the new failures matter most
+		ordered = slices.Concat(r.triage())
+	}
+	for _, f := range ordered {
 		card := r.findingCard(f, lookUp)
 		if taken[card.Anchor]++; taken[card.Anchor] > 1 {
 			card.Anchor += fmt.Sprint("_", taken[card.Anchor])
@@ -101,6 +110,7 @@ func newReportPage(r Result) *reportPage {
 			findingsOf[key] = append(findingsOf[key], card)
 		}
 		p.Cards = append(p.Cards, card)
+		p.anchors[f.key()] = card.Anchor
 	}
 	for _, g := range groups(r) {
 		section := pageSection{group: g}
@@ -125,6 +135,7 @@ const maxListed = 8
 
 func (r Result) findingCard(f Finding, lookUp func(string) Statement) *findingCard {
 	card := &findingCard{Finding: f, Anchor: "f-" + anchorText(f.ID), Harm: f.Category.words(), Verdict: f.verdict(), Since: r.sinceFinding(f)}
+	card.Occurs = r.subject().Occurs(f.Peer)
 	for _, key := range f.Statements {
 		card.Rules = append(card.Rules, lookUp(key))
 	}
@@ -161,7 +172,9 @@ func (p *reportPage) addEvidence() error {
 		return err
 	}
 	room, names := maxPage-len(bare), fileNames{}
-	for _, card := range p.Cards {
+	failuresFirst := slices.Clone(p.Cards)
+	slices.SortStableFunc(failuresFirst, func(a, b *findingCard) int { return falseFirst(a.Verdict != Fail, b.Verdict != Fail) })
+	for _, card := range failuresFirst {
 		if room <= 0 && card.Verdict != Fail {
 			continue
 		}
@@ -190,6 +203,11 @@ func (p *reportPage) addEvidence() error {
 		room -= len(card.Evidence)
 	}
 	return nil
+}
+
+// AnchorOf returns the id of the element that shows a finding. A finding without a card leads to its statement.
+func (p *reportPage) AnchorOf(f Finding) string {
+	return cmp.Or(p.anchors[f.key()], statementAnchor(f.statement()))
 }
 
 // Count returns how many findings have a verdict ("fail"), or stand so to the baseline ("new").

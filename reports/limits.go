@@ -49,7 +49,7 @@ var resultShape = func() shape {
 	events := shape{quota: &quota{"trace events", maxResultEvents}}
 	reduction := shape{fields: map[string]shape{"trace": events, "facts": other}}
 	checks := shape{&quota{"checks", maxResultChecks}, map[string]shape{"trace": events, "rules": other, "mayFollowFrom": other, "reduction": reduction}}
-	finding := map[string]shape{"statements": other, "checks": other, "links": other, "facts": other, "trace": events}
+	finding := map[string]shape{"statements": other, "checks": other, "guarantees": other, "links": other, "facts": other, "trace": events}
 	cases := shape{quota: &quota{"cases and plays", maxCases}}
 	plays := shape{cases.quota, map[string]shape{"faults": cases, "choices": cases}}
 	changes := shape{other.quota, map[string]shape{"cases": cases, "evidence": {fields: finding}}}
@@ -59,6 +59,7 @@ var resultShape = func() shape {
 		"observations": {quota: &quota{"observations", maxObservations}},
 		"verdicts":     {quota: &quota{"statements", maxStatements}},
 		"choices":      {quota: &quota{"observations", maxObservations}},
+		"sentences":    {other.quota, map[string]shape{element: other}},
 		"excused":      {other.quota, map[string]shape{"checks": other}},
 		"leftovers":    other,
 		"run":          {fields: map[string]shape{"command": other, "rerun": other, "versions": other, "selectors": other}},

@@ -11,12 +11,12 @@ import (
 const maxMarkdown = 65_536
 
 // Markdown writes the result for a comment, an issue or a job summary, in at most 65,536
-// characters: the verdict, the failures that the baseline does not have with their
+// characters: the verdict, the guarantees, the failures that the baseline does not have with their
 // packets, and a line for each other finding. Failures that do not fit are listed by title.
 func Markdown(w io.Writer, r Result) error {
 	failures, _, _ := r.triage()
 	changes := r.gateView(TextOptions{})
-	head := markdownVerdict(r) + changes.markdownChanges(maxListBytes)
+	head := markdownVerdict(r) + markdownGuarantees(r, failures) + changes.markdownChanges(maxListBytes)
 	tail := markdownLists(r, maxListBytes) + changes.markdownAnswer()
 	body, rest := markdownFailures(r, failures, maxMarkdown-len(head)-len(tail))
 	if len(rest) > 0 { // the lists give way, and the titles need room

@@ -64,6 +64,8 @@ func Read(in io.Reader) (Result, error) {
 	r.fillIDs()
 	if len(r.incidents()) == len(r.Findings) {
 		r.addViolations()
+	} else {
+		r.rankFindings()
 	}
 	return r, nil
 }

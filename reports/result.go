@@ -17,7 +17,7 @@ type Result struct {
 	Target        Target        `json:"target"`                                          // where the broker was reached
 	Broker        Broker        `json:"broker"`                                          // what the broker announced, and its profile
 	Summary       Summary       `json:"summary"`                                         // the statements, counted
-	Findings      []Finding     `json:"findings,omitempty"`                              // what the broker did wrong, one for each cause, the most serious first
+	Findings      []Finding     `json:"findings,omitempty"`                              // what the broker did wrong, one for each cause, the most harmful first
 	Statements    []Statement   `json:"statements"`                                      // every statement of the versions that were asked for
 	Observations  []Observation `json:"observations"`                                    // implementation-defined behaviour
 	Excused       []Excused     `json:"excused,omitempty"`                               // what the run saw and did not count, with the reasons

@@ -16,7 +16,7 @@ import (
 const storedSchema = "stored"
 
 // storedFile is a stored result: the short form in which test/matrix keeps a run in brokers/ and clients/.
-// It has verdicts and the broker's profile, but no checks, packets or incidents.
+// It has verdicts, the titles of the findings and the broker's profile, but no checks or packets.
 type storedFile struct {
 	Version  string             `json:"version"` // of the broker
 	Role     string             `json:"role"`    // as in Run
@@ -26,6 +26,9 @@ type storedFile struct {
 	All      *Counts            `json:"all"`
 	Verdicts map[string]Verdict `json:"verdicts"`
 	Choices  map[string]string  `json:"choices"` // by observation; spaces separate several choices
+	// Sentences describe the choices, in the same order. An early file has neither these nor findings.
+	Sentences map[string][]string `json:"sentences"`
+	Findings  []Finding           `json:"findings"`
 }
 
 // readStored reads a stored result whose lists are within the quotas.
@@ -61,6 +64,7 @@ func (f storedFile) result() (Result, error) {
 		Run:           Run{Role: f.Role, Started: started, Versions: slices.Clone(protocolVersions)},
 		Broker:        f.Broker,
 		Summary:       Summary{ByVerdict: *f.All},
+		Findings:      f.Findings,
 		Statements:    f.statements(),
 	}
 	r.Broker.Version = f.Version
@@ -95,11 +99,15 @@ func (f storedFile) statements() (list []Statement) {
 func (f storedFile) observations() (list []Observation, err error) {
 	for _, key := range slices.Sorted(maps.Keys(f.Choices)) {
 		section, _, _ := strings.Cut(strings.TrimPrefix(bareID(key), "MQTT-"), "-")
-		for choice := range strings.FieldsSeq(f.Choices[key]) {
+		for i, choice := range strings.Fields(f.Choices[key]) {
 			if len(list) == maxObservations {
 				return nil, fmt.Errorf("it has more than %d choices", maxObservations)
 			}
-			list = append(list, Observation{Key: key, Section: section, Choice: choice, Value: choice})
+			o := Observation{Key: key, Section: section, Choice: choice, Value: choice}
+			if i < len(f.Sentences[key]) {
+				o.Value = f.Sentences[key][i]
+			}
+			list = append(list, o)
 		}
 	}
 	return list, nil

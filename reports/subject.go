@@ -44,6 +44,17 @@ func (s subject) ServerHeading() string { return s.either("Broker", "Server") }
 // Greeting is the packet in which the program announces its properties.
 func (s subject) Greeting() string { return s.either("CONNACK", "CONNECT") }
 
+// Occurs says which kind of peer meets a fault. It returns "" if that is not known.
+func (s subject) Occurs(p Peer) string {
+	switch p {
+	case conforming:
+		return s.either("with conforming clients", "with a conforming server")
+	case violating:
+		return "only after " + s.either("a client", "the server") + " has violated the protocol"
+	}
+	return ""
+}
+
 // sends is the direction that the packets of the program have in a trace.
 func (s subject) sends() string { return s.either("recv", "send") }
 

@@ -24,7 +24,7 @@ type TextOptions struct {
 func IsTerminal(w io.Writer) bool { return layout.IsTerminal(w) }
 
 // Text writes the report for a terminal: the failures that the baseline does not
-// have with their packets, a line for each other finding, and the verdict.
+// have with their packets, a line for each other finding, the guarantees, and the verdict.
 func Text(w io.Writer, r Result, o TextOptions) error {
 	t := newText(w, r, o)
 	switch {
@@ -68,15 +68,20 @@ func (t *textReport) brief() {
 	if len(t.r.Run.Selectors) > 0 && len(failures) == 0 {
 		t.list(t.r.subject().unsupported(), t.r.reasons(Unsupported), maxAsideItems)
 	}
+	if observed := t.r.observationItems(); len(t.r.Run.Selectors) > 0 && len(observed) <= maxObservedItems {
+		t.list(observedHeading, observed, maxObservedItems)
+	}
 	t.fixed(maxItems)
 	t.leftovers()
 	t.campaign()
-	heading := "Failures"
 	if len(failures) > maxWholeFindings {
-		heading += fmt.Sprintf(" (the first %d are shown above; --verbose shows all)", maxWholeFindings)
+		t.hang("", fmt.Sprintf("The first %d failures are shown above; --verbose shows all.", maxWholeFindings), layout.Dim)
+		t.printf("\n")
 	}
-	if len(failures) > 1 { // they have scrolled off by now
-		t.list(heading, numbered(failures), maxEntries)
+	if t.r.Campaign == nil {
+		t.guarantees(slices.Concat(inFull, failures[min(len(failures), len(inFull)):]))
+	} else if len(failures) > 1 { // they have scrolled off by now
+		t.list("Failures", numbered(failures), maxEntries)
 	}
 	t.conclusion()
 }
@@ -87,7 +92,10 @@ const (
 	maxFewFindings   = 5  // up to so many findings, warnings show their packets too
 	maxItems         = 20 // of a list of findings
 	maxAsideItems    = 5  // of a list of reasons
+	maxObservedItems = 40 // a selection with more observations is too wide to be about them
 )
+
+const observedHeading = "Implementation-defined behaviour"
 
 // triage returns the findings by what a reader has to do about them.
 func (r Result) triage() (failures, known, warnings []Finding) {

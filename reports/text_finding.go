@@ -42,6 +42,7 @@ func (r Result) tags(f Finding) string {
 // findingBody prints what stands beneath the title of a finding.
 func (t *textReport) findingBody(f Finding) {
 	t.evidence(f)
+	t.field("Occurs", t.r.subject().Occurs(f.Peer))
 	t.violated(f)
 	t.output(f.Output)
 	for _, p := range shownFacts(f.Facts) {

@@ -67,7 +67,7 @@ func TestTextShowsFindingsWholeOrByTitle(t *testing.T) {
 		if published := strings.Count(out, "→ broker  PUBLISH"); offending(out) != whole || published != 40*whole {
 			t.Errorf("%d failures: %d marked packets, and %d packets before them", n, offending(out), published)
 		}
-		if _, end, _ := strings.Cut(out, "\nFailures"); strings.Count(end, ". Fault ") != n {
+		if _, end, _ := strings.Cut(out, "\nGuarantees"); strings.Count(end, ". Fault ") != n {
 			t.Errorf("%d failures: the end does not list all:\n%s", n, end)
 		}
 	}

@@ -36,7 +36,7 @@ func (t *textReport) everything() {
 	for _, s := range attention(t.r) {
 		t.statement(s, printed)
 	}
-	t.list("Implementation-defined behaviour", t.r.observationItems(), maxEntries)
+	t.list(observedHeading, t.r.observationItems(), maxEntries)
 	t.list("Undecided", t.r.undecided(), maxEntries)
 	t.list(excusedHeading, t.r.excusedItems(), maxEntries)
 	t.list("Skipped", t.r.reasons(Skip), maxEntries)
@@ -45,7 +45,7 @@ func (t *textReport) everything() {
 	t.levels()
 	t.fixed(maxEntries)
 	t.leftovers()
-	t.list("Findings", numbered(findings), maxEntries)
+	t.guarantees(findings)
 	t.conclusion()
 }
 

@@ -84,6 +84,7 @@ func (r Result) finding(found findings.Finding, members []failedCheck) Finding {
 		Expected: r.inWords(c.Expected, c.Trace), Observed: r.inWords(cmp.Or(c.Observed, c.Reason), c.Trace),
 		Confirmation: c.Confirmation, Trace: c.Trace, Known: true,
 	}
+	f.setImpact(found.Impact)
 	listed := map[string]bool{"": true}
 	addOnce := func(list *[]string, id string) {
 		if !listed[id] {

@@ -85,7 +85,10 @@ func TestLinksInTheDocsLeadSomewhere(t *testing.T) {
 				target = filepath.Join(filepath.Dir(path), m[1])
 			}
 			_, err := os.Stat(target)
-			if err != nil || m[2] != "" && !slices.ContainsFunc(heading.FindAllStringSubmatch(all[target], -1), func(h []string) bool { return anchorOf(h[1]) == m[2] }) {
+			isTarget := func(h []string) bool { return anchorOf(h[1]) == m[2] }
+			hasAnchor := m[2] == "" || strings.Contains(all[target], `<a name="`+m[2]+`">`) ||
+				slices.ContainsFunc(heading.FindAllStringSubmatch(all[target], -1), isTarget)
+			if err != nil || !hasAnchor {
 				t.Errorf("%s: the link %s leads nowhere", path, m[0][1:])
 			}
 		}

@@ -106,7 +106,7 @@ function reveal(target) {
     if (top < $(".top").offsetHeight || left < item.getBoundingClientRect().right) target.scrollIntoView();
     target.focus({ preventScroll: true });
   } else {
-    target.scrollIntoView({ block: "center", inline: "start" });
+    target.scrollIntoView({ block: target.offsetHeight > innerHeight ? "start" : "center", inline: "start" });
     (target.matches("details") ? $("summary", target) : target).focus({ preventScroll: true });
   }
 }

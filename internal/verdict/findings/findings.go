@@ -43,6 +43,7 @@ type Finding struct {
 	Triggers []int
 	// Further has a sentence for each thing that only the other members show.
 	Further []string
+	Impact
 }
 
 // Category is the kind of harm that a fault does.
@@ -105,7 +106,7 @@ func (g *cluster) finding() Finding {
 	title := shown.title(members[1:])
 	f := Finding{
 		ID: first.cause.id, Title: capitalised(title), Category: shown.cause.category, Hint: shown.cause.hint,
-		Members: indexes(members),
+		Members: indexes(members), Impact: impactOf(members),
 	}
 	if shown.unsteady() {
 		f.Category = Timing

@@ -1,0 +1,320 @@
+package reports
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/mqttcheck/mqttcheck/internal/verdict/findings"
+	"github.com/mqttcheck/mqttcheck/internal/verdict/guarantee"
+	"github.com/mqttcheck/mqttcheck/specs/normative"
+)
+
+// guaranteeRow is what a result says of one guarantee. Its fields are exported for the templates.
+type guaranteeRow struct {
+	guarantee.Guarantee
+	State guaranteeState
+	// Note qualifies a state other than hasFindings.
+	Note string
+	// Findings break the guarantee. Those that conforming peers can meet come first.
+	Findings []Finding
+}
+
+// guaranteeState is how a guarantee came out, in the words of the reports.
+type guaranteeState string
+
+const (
+	hasFindings  guaranteeState = "broken"
+	noFaultFound guaranteeState = "no fault found"
+	partlyTested guaranteeState = "partly tested"
+	notOffered   guaranteeState = "not offered"
+	notTested    guaranteeState = "not tested"
+	notPublished guaranteeState = "not published" // see [Result.storesOnlyFailures]
+)
+
+// guarantees returns the summary of a result. A campaign has none.
+func (r Result) guarantees() (rows []guaranteeRow) {
+	if r.Campaign != nil {
+		return nil
+	}
+	all := slices.Concat(r.Findings, r.findingsOfBareVerdicts())
+	slices.SortStableFunc(all, func(a, b Finding) int { return falseFirst(a.Peer == violating, b.Peer == violating) })
+	evidence := r.statementsByGuarantee()
+	for _, g := range guarantee.All {
+		if r.subject().IsClient() && !g.OfClients {
+			continue
+		}
+		row := guaranteeRow{Guarantee: g, State: hasFindings}
+		for _, f := range all {
+			if f.breaks(g.ID) {
+				row.Findings = append(row.Findings, f)
+			}
+		}
+		if len(row.Findings) == 0 {
+			row.State, row.Note = r.stateWithoutFindings(g, evidence[g.ID])
+		}
+		rows = append(rows, row)
+	}
+	noteLossesAtOtherQoS(rows)
+	return rows
+}
+
+func falseFirst(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case b:
+		return -1
+	}
+	return 1
+}
+
+// breaks tells whether a finding belongs to a row. One that names no guarantee of this release must not get lost.
+func (f Finding) breaks(id guarantee.ID) bool {
+	named := func(g guarantee.Guarantee) bool { return slices.Contains(f.Guarantees, string(g.ID)) }
+	return slices.Contains(f.Guarantees, string(id)) || id == guarantee.Protocol && !slices.ContainsFunc(guarantee.All, named)
+}
+
+// findingsOfBareVerdicts returns a finding for each violated statement that has none, as in an early stored result.
+func (r Result) findingsOfBareVerdicts() (list []Finding) {
+	covered := map[string]bool{}
+	for _, f := range r.Findings {
+		for _, key := range f.Statements {
+			covered[key] = covered[key] || f.Kind == Violation
+		}
+	}
+	for _, s := range r.Statements {
+		if !s.Verdict.accuses() || covered[s.ID] {
+			continue
+		}
+		f := Finding{Kind: Violation, Severity: Warning, Statements: []string{s.ID}, Title: s.ID + " is violated: " + s.Summary}
+		if s.Verdict == Fail {
+			f.Severity = Failure
+		}
+		f.setImpact(findings.ImpactOfStatement(s.ID, r.subject().IsClient()))
+		list = append(list, f)
+	}
+	return list
+}
+
+// statementsByGuarantee returns the numbered statements that a run could have tested.
+func (r Result) statementsByGuarantee() map[guarantee.ID][]Statement {
+	byID := map[guarantee.ID][]Statement{}
+	for _, s := range r.Statements {
+		n, _ := normative.Lookup(s.ID)
+		if !n.Numbered || !r.subject().IsClient() && !n.Observable() {
+			continue
+		}
+		ids := guarantee.Of(s.ID)
+		switch {
+		case guarantee.AboutInvalidInput(s.ID) && (!r.subject().IsClient() || n.Actor == "both"):
+			ids = []guarantee.ID{guarantee.Validation}
+		case len(ids) == 0:
+			ids = []guarantee.ID{guarantee.Protocol}
+		}
+		for _, id := range ids {
+			byID[id] = append(byID[id], s)
+		}
+	}
+	return byID
+}
+
+// stateWithoutFindings tells how well a guarantee was tested.
+func (r Result) stateWithoutFindings(g guarantee.Guarantee, statements []Statement) (_ guaranteeState, note string) {
+	switch {
+	case r.lacksFeature(g.Feature):
+		return notOffered, ""
+	case r.storesOnlyFailures():
+		return notPublished, ""
+	case g.ID == guarantee.Running:
+		return r.stateOfRunning()
+	case g.ID == guarantee.Restarts:
+		return r.stateOfRestarts()
+	case g.ID == guarantee.Shared && r.lacks(normative.V5) && r.choice("v311/4.7.2-share-filter") == "shared":
+		return notTested, "it works in MQTT 3.1.1, which has no rules for it"
+	}
+	var tested, unsupported int
+	for _, s := range statements {
+		switch {
+		case s.Verdict == Unsupported || r.lacks(s.Version()):
+			unsupported++
+		case s.wasTried():
+			tested++
+		}
+	}
+	switch testable := len(statements) - unsupported; {
+	case testable == 0 && unsupported > 0:
+		return notOffered, ""
+	case tested == 0:
+		return notTested, ""
+	case 2*tested < testable:
+		return partlyTested, fmt.Sprintf("%d of %d statements", tested, testable)
+	}
+	return noFaultFound, ""
+}
+
+// wasTried tells whether a check has set out to test the statement, and has come to a verdict. The checks that only
+// watch the packets of others do not count.
+func (s Statement) wasTried() bool {
+	decided := func(v Verdict) bool { return v == Pass || v == Info || v.accuses() }
+	own := func(c Check) bool { return !c.sumsUp() && decided(c.Verdict) }
+	return decided(s.Verdict) && (len(s.Checks) == 0 || slices.ContainsFunc(s.Checks, own))
+}
+
+// lacksFeature tells whether every version that has tried a feature lacks it.
+func (r Result) lacksFeature(name string) (lacks bool) {
+	for _, f := range r.Broker.Features {
+		if f.Name == name && f.State != "absent" {
+			return false
+		}
+		lacks = lacks || f.Name == name
+	}
+	return lacks
+}
+
+func (r Result) stateOfRunning() (_ guaranteeState, note string) {
+	switch {
+	case r.Summary.ByVerdict.Judged() == 0:
+		return notTested, ""
+	case r.Run.BrokerGone:
+		return notTested, r.subject().gone()
+	case r.stored() && r.Findings == nil:
+		return notPublished, ""
+	case r.Run.Partial || r.Run.Safe || len(r.Run.Selectors) > 0:
+		return partlyTested, "not all checks ran"
+	}
+	return noFaultFound, ""
+}
+
+// stateOfRestarts goes by what the broker has kept, since the specification does not require it to keep anything.
+func (r Result) stateOfRestarts() (_ guaranteeState, note string) {
+	after := func(event string) string { return cmp.Or(r.choice("v5/4.1-"+event), r.choice("v311/4.1-"+event)) }
+	switch stopped := after("stopped"); {
+	case stopped == "":
+		return notTested, ""
+	case stopped == "none":
+		return notOffered, "a restart loses all state"
+	case after("killed") == "none":
+		return noFaultFound, "state survives a clean stop, but not a kill"
+	}
+	return noFaultFound, ""
+}
+
+// choice returns the first choice that was observed for a key, or "".
+func (r Result) choice(key string) string {
+	for _, o := range r.Observations {
+		if o.Key == key {
+			return o.Choice
+		}
+	}
+	return ""
+}
+
+// noteLossesAtOtherQoS qualifies a clean row for QoS 1 or 2. Most checks use only one QoS, so a loss that they have
+// seen may happen at the other too.
+func noteLossesAtOtherQoS(rows []guaranteeRow) {
+	at := func(id guarantee.ID) *guaranteeRow {
+		return &rows[slices.IndexFunc(rows, func(row guaranteeRow) bool { return row.ID == id })]
+	}
+	note := func(row, other *guaranteeRow, qos int) {
+		if row.State == noFaultFound && slices.ContainsFunc(other.Findings, func(f Finding) bool { return f.Category == loss }) {
+			row.State, row.Note = partlyTested, fmt.Sprintf("the losses at QoS %d may happen here too", qos)
+		}
+	}
+	note(at(guarantee.QoS1), at(guarantee.QoS2), 2)
+	note(at(guarantee.QoS2), at(guarantee.QoS1), 1)
+}
+
+// OfConforming returns the findings of the row that need no violation by the peer.
+func (row guaranteeRow) OfConforming() []Finding {
+	return row.Findings[:len(row.Findings)-len(row.OfViolating())]
+}
+
+// OfViolating returns the other findings.
+func (row guaranteeRow) OfViolating() []Finding {
+	if i := slices.IndexFunc(row.Findings, func(f Finding) bool { return f.Peer == violating }); i >= 0 {
+		return row.Findings[i:]
+	}
+	return nil
+}
+
+// decisive returns the findings by which a row is marked: the failures or else the warnings, of conforming peers
+// if there are any.
+func (row guaranteeRow) decisive() []Finding {
+	list := row.OfConforming()
+	if len(list) == 0 {
+		list = row.Findings
+	}
+	if failures := slices.DeleteFunc(slices.Clone(list), func(f Finding) bool { return f.verdict() != Fail }); len(failures) > 0 {
+		return failures
+	}
+	return list
+}
+
+// Verdict returns the verdict whose sign and colour the row is shown with.
+func (row guaranteeRow) Verdict() Verdict {
+	switch row.State {
+	case hasFindings:
+		return row.decisive()[0].verdict()
+	case noFaultFound:
+		return Pass
+	case partlyTested:
+		return Inconclusive
+	case notOffered:
+		return Unsupported
+	}
+	return Untested
+}
+
+// NeedsViolation tells whether the row has findings, and none that conforming peers can meet.
+func (row guaranteeRow) NeedsViolation() bool {
+	return row.State == hasFindings && len(row.OfConforming()) == 0
+}
+
+// Words returns the state of the row, such as "2 failures, 1 warning" or "not offered".
+func (row guaranteeRow) Words() string {
+	switch {
+	case row.State == hasFindings:
+		return countFindings(row.Findings)
+	case row.Note != "":
+		return string(row.State) + ": " + row.Note
+	}
+	return string(row.State)
+}
+
+func countFindings(list []Finding) string {
+	failures := 0
+	for _, f := range list {
+		if f.verdict() == Fail {
+			failures++
+		}
+	}
+	failed, warned := plural(failures, "failure", "failures"), plural(len(list)-failures, "warning", "warnings")
+	switch failures {
+	case 0:
+		return warned
+	case len(list):
+		return failed
+	}
+	return failed + ", " + warned
+}
+
+// Sign returns the row as a cell of a comparison, such as "✗ 2". [subject.SignLegend] explains it.
+func (row guaranteeRow) Sign() string {
+	switch {
+	case row.NeedsViolation():
+		return fmt.Sprintf("(%s %d)", row.Verdict().glyph(), len(row.decisive()))
+	case row.State == hasFindings:
+		return fmt.Sprintf("%s %d", row.Verdict().glyph(), len(row.decisive()))
+	case row.State == notPublished:
+		return "n/p"
+	}
+	return row.Verdict().glyph()
+}
+
+// SignLegend explains the cells of a comparison.
+func (s subject) SignLegend() string {
+	return "✗ counts the failures that occur " + s.Occurs(conforming) + ", and ! counts the warnings if there is no such failure. " +
+		"A count in parentheses is of findings that occur " + s.Occurs(violating) + ". " +
+		"✓ no fault found, ? partly tested, – not offered, · not tested, n/p not published."
+}
