@@ -26,6 +26,10 @@ func Traits(h wire.History) []string {
 		note("v5", c.V5())
 		note("v311", !c.V5())
 		note("invalid", c.Doubt < never)
+		// What a server makes of a wrong acknowledgement says nothing about other invalid packets.
+		note("invalid-ack", slices.ContainsFunc(c.Sent, func(p sent) bool {
+			return p.At == c.Doubt && p.Type >= wire.PUBACK && p.Type <= wire.PUBCOMP
+		}))
 		if c.Connect == nil {
 			continue
 		}
