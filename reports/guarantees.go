@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/mqttcheck/mqttcheck/internal/verdict/findings"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/guarantee"
@@ -194,8 +195,12 @@ func (r Result) stateOfRestarts() (_ guaranteeState, note string) {
 		return notTested, ""
 	case stopped == "none":
 		return notOffered, "a restart loses all state"
-	case after("killed") == "none":
-		return noFaultFound, "state survives a clean stop, but not a kill"
+	case !strings.Contains(stopped, "all-queued"):
+		return notOffered, "a restart loses Sessions or their queued messages"
+	case !strings.Contains(stopped, "all-retained") && !r.lacksFeature("retain"):
+		return notOffered, "a restart loses retained messages"
+	case after("killed") != "" && after("killed") != stopped:
+		return noFaultFound, "state survives a clean stop, but a kill loses some or all of it"
 	}
 	return noFaultFound, ""
 }

@@ -23,7 +23,8 @@ func newCompare() *cobra.Command {
 		Long: "Compares results that run --json has written: of several brokers, or of one broker before\n" +
 			"and after a change. Each has the name of its file. Of exactly two, it also lists the\n" +
 			"failures that are new in the second and those that are fixed. Without --html or\n" +
-			"--markdown it prints what differs. FILE may be - for standard output.\n\n" +
+			"--markdown it prints the comparison, which begins with the guarantees that each result\n" +
+			"breaks. FILE may be - for standard output.\n\n" +
 			"It also takes the stored results of other brokers, from the folder brokers/ of\n" +
 			"mqttcheck's repository. Results of client --json are compared in the same way, but only\n" +
 			"with each other.",
@@ -99,7 +100,7 @@ func regression(before, after reports.Named) error {
 	case n > 0:
 		return exitf(exitFail, "regression: %s is worse than %s (%d); compare has no broker to replay that on", is, was, n)
 	case isStored(after.Result):
-		return exitf(exitUnsure, "%s is a stored result, which omits crashes, so a regression cannot be ruled out; "+
+		return exitf(exitUnsure, "%s is a stored result, which has no checks, so a regression cannot be ruled out; "+
 			"give the result of run --json as the second file", is)
 	case after.Run.Partial:
 		return exitf(exitUnsure, "the run of %s ended early, so a regression cannot be ruled out; run it again", is)

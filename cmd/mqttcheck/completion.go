@@ -21,7 +21,8 @@ func (a *app) completionCommand() *cobra.Command {
 		Short: "Print the completion script for bash, zsh, fish or powershell",
 		Long: "Prints a script with which the shell completes commands, flags, statement keys, check ids,\n" +
 			"defects and policies. The Debian package installs those for bash, zsh and fish.",
-		Example: "  mqttcheck completion bash > ~/.local/share/bash-completion/completions/mqttcheck\n" +
+		Example: "  mkdir -p ~/.local/share/bash-completion/completions ~/.config/fish/completions\n" +
+			"  mqttcheck completion bash > ~/.local/share/bash-completion/completions/mqttcheck\n" +
 			"  mqttcheck completion zsh > \"${fpath[1]}/_mqttcheck\"\n" +
 			"  mqttcheck completion fish > ~/.config/fish/completions/mqttcheck.fish",
 		Args:      arguments(1, 1, usage),

@@ -52,7 +52,7 @@ func runWith(
 			t.Error(err)
 		}
 	})
-	for _, problem := range hidden.In(recorded, result) {
+	for _, problem := range append(hidden.In(recorded, result), hidden.InSummary(result)...) {
 		t.Error(problem)
 	}
 	return result, recorded

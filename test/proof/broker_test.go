@@ -92,7 +92,7 @@ func (b broker) attempt(t *testing.T, c runner.Config) (result reports.Result, e
 		}
 	})
 	demandClarity(t, result)
-	for _, problem := range hidden.In(recorded, result) {
+	for _, problem := range append(hidden.In(recorded, result), hidden.InSummary(result)...) {
 		t.Error(problem)
 	}
 	b.save(t, recorded)

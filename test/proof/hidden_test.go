@@ -49,3 +49,13 @@ func TestOneFaultMakesNoOtherStatementPass(t *testing.T) {
 		}
 	}
 }
+
+func TestASummaryThatHidesAFindingIsNoticed(t *testing.T) {
+	result := withDefects(lookup(t, "dup-forwarded")).judge(t, runner.Config{Select: []string{"v5/3.3.1.1", "v5/4.4"}, Versions: []string{"v5"}})
+	for i := range result.Findings {
+		result.Findings[i].Guarantees = []string{"order"}
+	}
+	if problems := hidden.InSummary(result); len(problems) == 0 {
+		t.Error("a wrong DUP flag under another guarantee goes unnoticed")
+	}
+}

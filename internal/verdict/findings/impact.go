@@ -78,9 +78,8 @@ func impactOf(members []*offence) Impact {
 // missesOnlyVariant tells whether a hand-written check has waited in vain for a correct form of a message, in a
 // finding about its wrong form. The message is then not lost.
 func (o *offence) missesOnlyVariant(lead *cause) bool {
-	byAssertion := o.Identity.Rule == record.Assertion || o.aboutValue()
 	aboutWrongForm := lead != o.cause && !lead.plain && !slices.Contains(lead.acts, string(record.Omits))
-	return byAssertion && aboutWrongForm && o.missing == "PUBLISH"
+	return o.byAssertion() && aboutWrongForm && o.missing == "PUBLISH"
 }
 
 // guaranteeOfCause has the causes that break another guarantee than their statements suggest.
@@ -104,11 +103,25 @@ var guaranteeOfCause = map[string]guarantee.ID{
 	"retains-though-unavailable":   guarantee.FlowControl,
 }
 
+// causesAbout has the causes that break a guarantee in addition to those of their statements.
+var causesAbout = map[guarantee.ID][]string{
+	guarantee.Retransmission: {"not-retransmitted", "publish-after-pubrel", "resends-with-new-identifier"},
+	guarantee.Messages:       {"expired-delivered", "expiry-interval-wrong", "properties-altered", "payload-altered"},
+	guarantee.Subscriptions: {
+		"unsubscribe-removes-others", "delivery-after-unsubscribe", "subscription-not-replaced", "subscription-identifiers",
+	},
+}
+
 // broken returns the guarantees that an offence breaks. There is at least one.
 func (o *offence) broken() []guarantee.ID {
 	ids := guarantee.Of(o.Statement)
 	if id, overrides := guaranteeOfCause[o.cause.id]; overrides {
 		ids = []guarantee.ID{id}
+	}
+	for id, about := range causesAbout {
+		if slices.Contains(about, o.cause.id) {
+			ids = append(ids, id)
+		}
 	}
 	if feature, isTrial := strings.CutPrefix(o.Identity.Rule, record.BrokenFeature("")); isTrial {
 		if id, needed := guarantee.OfFeature(feature); needed {
@@ -132,7 +145,7 @@ func (o *offence) brokenAfterViolation() []guarantee.ID {
 	case category == Crash:
 		return []guarantee.ID{guarantee.Running}
 	case category == Loss, category == WrongDelivery && !o.shows("format"):
-		return o.broken()
+		return append(o.broken(), o.routes()...)
 	}
 	return []guarantee.ID{guarantee.Validation}
 }
@@ -156,7 +169,7 @@ func (o *offence) harms() (ids []guarantee.ID) {
 	case o.missing == "PUBLISH":
 		ids = o.routes()
 		if !slices.Contains(ids, guarantee.Wills) && !slices.Contains(ids, guarantee.Retained) {
-			ids = append(ids, ofQoS[o.history.dueQoS()]...)
+			ids = append(ids, ofQoS[o.dueQoS()]...)
 		}
 		if o.shows("resumed") {
 			ids = append(ids, guarantee.Sessions)
@@ -215,21 +228,24 @@ func (o *offence) routes() (ids []guarantee.ID) {
 	return ids
 }
 
-// dueQoS returns the QoS at which a missing message should have arrived, or "".
-func (h history) dueQoS() string {
-	var marked, last, granted string
-	for _, row := range h.rows {
+// dueQoS returns the QoS at which a missing message should have arrived, or "". Only the judge marks that message.
+// A hand-written check uses no higher QoS than it is about.
+func (o *offence) dueQoS() string {
+	var marked, highest, granted string
+	for _, row := range o.history.rows {
 		if !row.Publishes() || row.IsAid() {
 			continue
 		}
-		last = row.MessageField("QoS")
-		if row.Role == wire.RoleTrigger {
-			marked = last
+		highest = max(highest, row.MessageField("QoS"))
+		if row.Role == wire.RoleTrigger && !o.byAssertion() {
+			marked = row.MessageField("QoS")
 		}
 	}
-	for _, s := range h.subscriptions() {
+	for _, s := range o.history.subscriptions() {
 		granted = max(granted, s.fields["QoS"])
 	}
-	published := cmp.Or(marked, last)
+	published := cmp.Or(marked, highest)
 	return min(published, cmp.Or(granted, published))
 }
+
+func (o *offence) byAssertion() bool { return o.Identity.Rule == record.Assertion || o.aboutValue() }
