@@ -8,12 +8,10 @@ also: [ws://127.0.0.1:25451/mqtt]
 username: tester
 password: any-password-will-do
 checks-passwords: false
-# It takes long to start, and these checks would restart it.
+# It takes long to start. These checks would restart it, in addition to the two that observe what survives.
 skip:
   - v311/3.1.2/will-after-restart
   - v5/3.1.2/will-after-restart
-  - v311/4.1/state-after-restart/stopped
-  - v311/4.1/state-after-restart/killed
   - v5/4.1/state-after-restart/stopped
   - v5/4.1/state-after-restart/killed
   - v311/journey/restart

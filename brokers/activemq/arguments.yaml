@@ -47,6 +47,14 @@ arguments:
       the PUBLISH again, and no PUBREL. The sender must not retransmit a PUBLISH once it has sent PUBREL,
       and has to retransmit that.
 
+  - title: An acknowledgement of the wrong type completes a delivery
+    fail: [v311/MQTT-4.3.2-1]
+    text: |
+      A client answers a PUBLISH at QoS 1 with PUBCOMP. The connection stays open, and the PUBLISH is not
+      retransmitted when the Session is resumed. The sender has to treat it as unacknowledged until PUBACK
+      arrives. A server that takes the wrong packet for a protocol violation has to close the connection
+      instead (MQTT-4.8.0-1).
+
   - title: A retransmitted QoS 2 PUBLISH is forwarded again
     fail: [v311/MQTT-4.3.3-2]
     text: |

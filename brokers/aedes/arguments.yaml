@@ -162,6 +162,15 @@ arguments:
       broker closes the connection and sends no PUBREL. It has not kept the delivery, which is Session
       State (section 4.1) and has to last while the connection is open.
 
+  - title: A message with an empty last level closes the connection of a subscriber with +
+    fail: [v5/MQTT-3.3.4-1]
+    only: aedes-2
+    occurs: scenario
+    text: |
+      A client with a stored Session subscribes to `a/b/+` at QoS 1, and publishes on `a/b/` at QoS 2. The
+      broker closes the connection and sends no PUBREC. The PUBLISH is valid, because section 4.7.1.1
+      permits an empty level, so it has to be answered.
+
   - title: "+ does not find a retained message with an empty last level"
     fail: [v311/MQTT-3.3.1-6, v5/MQTT-3.3.1-9]
     occurs: scenario

@@ -39,6 +39,10 @@ export async function makePages(folder) {
   twenty.forEach((name, i) => copyFileSync(join(folder, i % 2 ? "after.json" : "before.json"), join(folder, name)));
   mqttcheck(0, "compare", "--html", "twenty.html", ...twenty);
 
+  mqttcheck(1, "client", "v5/4.3.3", ...defects("qos2-delivered-twice"), "--html", "client.html");
+  const stored = ["mosquitto/mosquitto", "aedes/aedes", "nats/nats"].map((name) => join(repository, "brokers", name + ".json"));
+  mqttcheck(0, "compare", "--html", "brokers.html", ...stored);
+
   const broker = spawn(program, ["serve", "--listen", "127.0.0.1:0"]);
   try {
     mqttcheck(0, "fuzz", await addressOf(broker), "--max-conversations", "5", "--timeout", "30s", "--html", "fuzz.html");

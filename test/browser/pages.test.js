@@ -61,7 +61,38 @@ const wrongPacket = "v5/MQTT-3.3.1-3";
 const missingPacket = "v311/MQTT-3.3.1-10";
 const malformedPacket = "v311/MQTT-3.3.1-4";
 
-test("the report opens on a new failure, and each finding shows its marked events", () => visit("report.html", {}, async (page) => {
+test("the report opens on the guarantees, whose titles lead to the findings", () => visit("report.html", {}, async (page) => {
+  assert.deepEqual(await shownIDs(page, "section"), ["summary"]);
+  assert.equal(await shown(page, ".verdict").count(), 2);
+  assert.equal(await page.locator("#g-wills td").textContent(), "not tested");
+  assert.match(await page.locator("#g-validation summary").textContent(), /only after a client has violated the protocol/);
+  await page.locator("#g-retransmission").getByRole("link", { name: findingOn(wrongPacket).title }).click();
+  assert.deepEqual(await shownIDs(page, ".finding"), [cardOn(wrongPacket)]);
+  assert.match(await shown(page, ".finding .kind").textContent(), /with conforming clients/);
+}));
+
+test("the report of a client has the guarantees of a client", () => visit("client.html", { viewport: phone }, async (page) => {
+  assert.equal(await page.locator("#g-retained").count(), 0);
+  await page.locator("#g-qos2").getByRole("link", { name: "The client delivers a QoS 2 message twice" }).click();
+  assert.match(await shown(page, ".finding .kind").textContent(), /with a conforming server/);
+  assert.ok(await shown(page, ".seq .violation").count());
+}));
+
+for (const viewport of [desktop, phone]) {
+  test(`a cell of the comparison leads to its findings, at ${viewport.width} pixels`, () => visit("brokers.html", { viewport }, async (page) => {
+    assert.deepEqual(await shownIDs(page, "section"), ["guarantees"]);
+    const cell = page.getByRole("row", { name: "Will Messages" }).getByRole("link").first();
+    const failures = Number((await cell.textContent()).match(/^✗ (\d+)$/)[1]);
+    await cell.click();
+    const findings = page.locator(":focus");
+    assert.equal(await findings.locator("b").textContent(), "mosquitto");
+    assert.equal(await findings.locator("ul").first().locator(".fail").count(), failures);
+    const { y } = await findings.boundingBox();
+    assert.ok(y >= 0 && y < viewport.height, `the findings are at ${y}`);
+  }));
+}
+
+test("the findings begin with a new failure, and each shows its marked events", () => visit("report.html#findings", {}, async (page) => {
   assert.equal(await shown(page, ".finding .kind .new").count(), 1);
   for (const [statement, role] of [[wrongPacket, "violation"], [missingPacket, "missing"], [malformedPacket, "trigger"]]) {
     await page.locator(`.index a[href="#${cardOn(statement)}"]`).click();
@@ -87,7 +118,7 @@ test("arrows join the lifelines of their client and of the broker", () => visit(
   assert.ok(misses.length > 1 && Math.max(...misses) < 2, `off by ${misses} pixels`);
 }));
 
-test("findings are filtered by new, known and text", () => visit("report.html", {}, async (page) => {
+test("findings are filtered by new, known and text", () => visit("report.html#findings", {}, async (page) => {
   await page.getByRole("checkbox", { name: "known" }).check();
   assert.deepEqual(await shownIDs(page, ".finding"), [cardOn(wrongPacket)]);
   assert.equal(await shown(page, ".index li").count(), result.findings.filter((f) => f.known).length);
@@ -124,16 +155,16 @@ test("links lead from a finding to its statement and back, past a filter", () =>
 }));
 
 test("an address that names nothing opens the first tab", () => visit("report.html#s-%zz", {}, async (page) => {
-  assert.deepEqual(await shownIDs(page, "section"), ["findings"]);
+  assert.deepEqual(await shownIDs(page, "section"), ["summary"]);
 }));
 
 test("the keyboard does it all", () => visit("report.html", {}, async (page) => {
   const cards = await page.locator(".finding").evaluateAll((all) => all.map((e) => e.id));
-  await page.keyboard.press("j");
+  await page.keyboard.type("2j");
   assert.deepEqual(await shownIDs(page, ".finding"), [cards[1]]);
   await page.keyboard.press("k");
   assert.deepEqual(await shownIDs(page, ".finding"), [cards[0]]);
-  await page.keyboard.type(`2/${wrongPacket}`);
+  await page.keyboard.type(`3/${wrongPacket}`);
   assert.deepEqual(await shownIDs(page, ".st"), [anchor(wrongPacket)]);
   for (const key of ["Escape", "j", "j", "Enter"]) await page.keyboard.press(key);
   assert.equal(await hashOf(page), "#" + anchor(result.statements[1].id));
@@ -163,6 +194,7 @@ test("a finding is copied as text, and downloaded for Wireshark", () =>
 
 test("what a broker sent stays text", () => visit("hostile.html", {}, async (page) => {
   assert.equal(await page.locator("h1").textContent(), `${hostile} (the embedded reference broker)`);
+  await shown(page, ".guarantees a").first().click();
   assert.equal(await shown(page, ".finding h3").textContent(), hostile);
   assert.equal(await page.locator("img").count(), 0);
 }));
@@ -172,7 +204,8 @@ test("without its script the report shows everything", () => visit("report.html"
   assert.equal(await shown(page, ".finding").count(), result.findings.length);
 }));
 
-test("two results open on what changed, which links into the heat map", () => visit("two.html", {}, async (page) => {
+test("two results lead to what changed, which links into the heat map", () => visit("two.html", {}, async (page) => {
+  await page.getByRole("link", { name: "See the changes" }).click();
   const changed = await shown(page, ".rules a").allTextContents();
   assert.ok(changed.includes(malformedPacket) && !changed.includes(wrongPacket), String(changed));
   await page.getByRole("link", { name: malformedPacket }).click();
@@ -183,7 +216,7 @@ test("two results open on what changed, which links into the heat map", () => vi
   assert.deepEqual(await shown(page, ".item:has-text('qos0-offline') td").allTextContents(), ["A", "B"]);
 }));
 
-test("a section of the heat map opens into its statements", () => visit("twenty.html", {}, async (page) => {
+test("a section of the heat map opens into its statements", () => visit("twenty.html#statements", {}, async (page) => {
   assert.equal(await shown(page, "thead .tag:text-is('partial')").count(), 20);
   assert.deepEqual(await shownIDs(page, "details"), []);
   await page.getByRole("checkbox", { name: "Only violated" }).check();
@@ -194,7 +227,7 @@ test("a section of the heat map opens into its statements", () => visit("twenty.
   assert.deepEqual(await shownIDs(page, "details"), [anchor(missingPacket)]);
 }));
 
-test("names stay in view while the heat map scrolls on a phone", () => visit("twenty.html", { viewport: phone }, async (page) => {
+test("names stay in view while the heat map scrolls on a phone", () => visit("twenty.html#statements", { viewport: phone }, async (page) => {
   const inView = await shown(page, ".matrix").evaluate((matrix) => {
     matrix.scrollIntoView();
     matrix.scrollTo(matrix.scrollWidth, matrix.scrollHeight);
@@ -207,8 +240,10 @@ test("names stay in view while the heat map scrolls on a phone", () => visit("tw
 }));
 
 const states = {
-  "report.html": () => [wrongPacket, missingPacket].map(cardOn).concat(anchor(malformedPacket), "features", "behaviour", "run"),
-  "two.html": () => ["changes", anchor(malformedPacket), "features", "behaviour", "results"],
+  "report.html": () => [wrongPacket, missingPacket].map(cardOn).concat("summary", anchor(malformedPacket), "features", "behaviour", "run"),
+  "client.html": () => ["summary", "findings"],
+  "brokers.html": () => ["guarantees"],
+  "two.html": () => ["guarantees", "changes", anchor(malformedPacket), "features", "behaviour", "results"],
   "fuzz.html": () => ["", "run"],
 };
 

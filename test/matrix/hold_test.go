@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/mqttcheck/mqttcheck/reports"
+	"github.com/mqttcheck/mqttcheck/specs/normative"
 )
 
 var all = flag.Bool("all", false, "also run the whole suite on two brokers and two client libraries")
@@ -187,7 +188,7 @@ func (v *verdicts) add(t *testing.T, result reports.Result) (inconclusive []stri
 		}
 		v.statements[st.ID] = st
 	}
-	choices := choicesOf(result)
+	choices, _ := choicesOf(result)
 	maps.Copy(choices, v.choices)
 	v.choices, v.also = choices, result.Target.Also
 	return inconclusive
@@ -278,4 +279,11 @@ func evidence(st reports.Statement) string {
 		}
 	}
 	return text.String()
+}
+
+// counted tells whether a statement counts towards the least number of passes. The result of a client has only
+// statements that bind it.
+func (b *subject) counted(key string) bool {
+	st, _ := normative.Lookup(key)
+	return st.Numbered && (b.IsClient() || st.Observable())
 }

@@ -43,6 +43,7 @@ func TestStoredFilesAreCurrentAndArgued(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		stored.Findings = nil // a stored incident lacks the statements by which it was argued
 		if lines := b.objections(stored.Result); len(lines) > 0 {
 			t.Errorf("%s: %q", b.Target, lines)
 		}
@@ -127,7 +128,7 @@ func TestOnlyAnArguedResultIsStored(t *testing.T) {
 		t.Fatalf("%v\n%s", err, log)
 	}
 	for path, want := range map[string]string{
-		"README.md":                  "| [Acme 1.0](docs/findings/acme.md) | here | 1 | 1 | – | – | 0001-01-01 |\n| [Acme 0.9](docs/findings/acme.md) | nowhere | – | – | – | – | 2020-01-01 |\n\nafter\n",
+		"README.md":                  "| Other protocol rules | ✗1 | · |\n| Invalid packets are rejected | · | · |\n\nafter\n",
 		"docs/findings/acme.md":      "### No PINGRESP\n\n`" + pingresp + "` (in 1.0)\n\nIt has to answer.\n",
 		"brokers/acme/acme.baseline": "\nfail " + pingresp + "  # No PINGRESP\n",
 	} {
@@ -147,7 +148,6 @@ func TestClientsAreTestedApartFromBrokers(t *testing.T) {
 	const connectFirst = "v311/MQTT-3.1.0-1"
 	const onlyForClients = "v311/MQTT-4.6.0-1" // the result of a broker does not count it
 	w := newWorkshop(t, acme)
-	w.write("README.md", w.read("README.md")+readmeMarks[clients]+"| old |\n\nend\n")
 	w.write("brokers/acme/acme.json", `{"version": "0.9", "date": "2020-01-01", "verdicts": {}}`)
 	w.write("clients/install", "#!/bin/sh\ntest \"$*\" = '--version lib' && echo 2.0\n")
 	w.write("clients/lib/arguments.yaml", "name: Lib\nclients: [{target: lib, from: here}]\n"+
@@ -161,8 +161,7 @@ func TestClientsAreTestedApartFromBrokers(t *testing.T) {
 		t.Fatalf("%v\n%s", err, &log)
 	}
 	for path, want := range map[string]string{
-		"README.md":                "--|\n| [Lib 2.0](docs/findings/lib.md) | here | 1 | 1 | – | – | 0001-01-01 |\n\nend\n",
-		"docs/findings/clients.md": "[Lib 2.0](lib.md)\n\n- Shuffled\n",
+		"docs/findings/clients.md": "| Message order | [✗1](#order-1) |\n",
 		"docs/findings/lib.md":     "`mqttcheck client --start 'clients/start lib {url} {version} {keepalive}'`",
 		"clients/lib/lib.baseline": "\nfail " + onlyForClients + "  # Shuffled\n",
 	} {
@@ -177,7 +176,7 @@ func TestClientsAreTestedApartFromBrokers(t *testing.T) {
 
 func TestNothingPointsToACrashThatIsNotPublic(t *testing.T) {
 	verdicts := map[string]reports.Verdict{pingresp: reports.Fail, suback: reports.Inconclusive, unsuback: reports.Warn}
-	crash := reports.Finding{Kind: string(reports.Died), Severity: reports.Critical, Statements: []string{suback}, Checks: []string{"v311/3.8.4/deadly"}}
+	crash := reports.Finding{Kind: string(reports.Died), Severity: reports.Critical, Title: "The broker died after v311/3.8.4/deadly", Statements: []string{suback}, Checks: []string{"v311/3.8.4/deadly"}}
 	for name, tc := range map[string]struct {
 		incident         string
 		stored, withheld bool
@@ -194,7 +193,11 @@ func TestNothingPointsToACrashThatIsNotPublic(t *testing.T) {
 		if (err == nil) != tc.stored {
 			t.Errorf("%s: %v\n%s", name, err, log)
 		}
-		all := w.read("brokers/acme/acme.json") + w.read("brokers/acme/acme.baseline") + w.read("docs/findings/acme.md")
+		all := w.read("brokers/acme/acme.json") + w.read("brokers/acme/acme.baseline") + w.read("docs/findings/acme.md") +
+			w.read("docs/findings/README.md")
+		if strings.Contains(all, "The broker crashes on some input") != tc.stored {
+			t.Errorf("%s: wrong about the crash:\n%s", name, all)
+		}
 		for _, key := range []string{suback, unsuback} {
 			if strings.Contains(all, key) != (tc.stored && !tc.withheld) || strings.Contains(all, "deadly") {
 				t.Errorf("%s: wrong about %s:\n%s", name, key, all)
@@ -214,6 +217,21 @@ func TestFaultyArgumentsAreRefused(t *testing.T) {
 	} {
 		if _, err := parseProduct([]byte(acme + more)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", more, err, want)
+		}
+	}
+}
+
+// A question would silently leave the page if its observation were renamed.
+func TestEveryQuestionOnDifferencesHasAnAnswer(t *testing.T) {
+	products, err := loadProducts(repository(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range chapters {
+		for _, q := range c.Questions {
+			if len(answersOf(q, recorded(products, brokers))) == 0 {
+				t.Errorf("no stored result answers %q", q.Text)
+			}
 		}
 	}
 }

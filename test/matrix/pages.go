@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"html"
 	"maps"
 	"os"
 	"path/filepath"
@@ -15,19 +16,12 @@ import (
 	"text/template"
 
 	"github.com/mqttcheck/mqttcheck/reports"
-	"github.com/mqttcheck/mqttcheck/specs/normative"
 )
 
 //go:embed pages.tmpl
 var pagesText string
 
 var pages = template.Must(template.New("").Funcs(template.FuncMap{"trim": strings.TrimSpace}).Parse(pagesText))
-
-// readmeMarks are the comments after which the README has a generated table, up to the next empty line.
-var readmeMarks = map[kind]string{
-	brokers: "<!-- make matrix writes this table. -->\n",
-	clients: "<!-- make matrix writes this table of clients. -->\n",
-}
 
 // generate returns every file that follows from the arguments and records, by its path
 // from the repository's root.
@@ -46,9 +40,6 @@ func generate(root string, products []*product) (map[string][]byte, error) {
 		files[b.path(".baseline")] = b.baseline()
 		files["docs/findings/"+b.Product.Page()] = render("findings", b.Product)
 	}
-	comparison, err := compare(recorded(products, brokers))
-	errs = append(errs, err)
-
 	readme, err := os.ReadFile(filepath.Join(root, "README.md"))
 	errs = append(errs, err)
 	for k, index := range map[kind]string{brokers: "README.md", clients: "clients.md"} {
@@ -56,19 +47,20 @@ func generate(root string, products []*product) (map[string][]byte, error) {
 		if len(subjects) == 0 {
 			continue
 		}
-		data := map[string]any{"Table": table(k, subjects, ""), "Subjects": subjects, "Comparison": comparison}
-		files["docs/findings/"+index] = render(string(k), data)
-		old := regexp.MustCompile("(?s)" + regexp.QuoteMeta(readmeMarks[k]) + `.*?\n\n`)
-		if !old.Match(readme) {
-			errs = append(errs, fmt.Errorf("README.md lacks the comment that marks the table of %s", k))
+		comparison, err := compare(subjects)
+		errs = append(errs, err)
+		files["docs/findings/"+index] = render(string(k), map[string]any{"Subjects": subjects, "Comparison": comparison})
+		if k == brokers {
+			files["docs/findings/differences.md"] = render("differences", differencesOf(subjects))
+			files["README.md"], err = withTable(readme, comparison)
+			errs = append(errs, err)
 		}
-		readme = old.ReplaceAllLiteral(readme, []byte(readmeMarks[k]+table(k, subjects, "docs/findings/")+"\n"))
 	}
-	files["README.md"] = readme
 	return files, errors.Join(errs...)
 }
 
-// compare returns the stored verdicts side by side, as Markdown.
+// compare returns the guarantees, counts and findings of stored results as Markdown for a page. It leaves out the
+// folded tables of statements, which the web page has.
 func compare(subjects []*subject) (string, error) {
 	var results []reports.Named
 	for _, b := range subjects {
@@ -76,35 +68,38 @@ func compare(subjects []*subject) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		r.Observations = nil // too many for Markdown
 		results = append(results, r)
 	}
 	var text strings.Builder
 	err := reports.CompareMarkdown(&text, results)
-	return text.String(), err
+	_, page, _ := strings.Cut(text.String(), "\n\n") // the heading
+	page, _, _ = strings.Cut(page, "<details>")
+	return strings.ReplaceAll(html.UnescapeString(keptEntities.Replace(page)), "\n#### ", "\n## "), err
+}
+
+// keptEntities protects the characters that have a meaning in Markdown. The others are more readable as they are.
+var keptEntities = strings.NewReplacer("&#36;", `\$`, "&#42;", `\*`, "&#60;", `\<`, "&#124;", `\|`, "&#95;", `\_`)
+
+// readmeMark is the comment after which the README has a generated table, up to the next empty line.
+const readmeMark = "<!-- make matrix writes this table. -->\n"
+
+var (
+	readmeTable = regexp.MustCompile("(?s)" + regexp.QuoteMeta(readmeMark) + `.*?\n\n`)
+	cellLink    = regexp.MustCompile(`\[([^\]]*)\]\(#[^)]*\)`)
+)
+
+// withTable returns the README with the table of guarantees, with which a comparison begins.
+func withTable(readme []byte, comparison string) ([]byte, error) {
+	if !readmeTable.Match(readme) {
+		return readme, errors.New("README.md lacks the comment that marks the table of guarantees")
+	}
+	table, _, _ := strings.Cut(comparison, "\n\n")
+	return readmeTable.ReplaceAllLiteral(readme, []byte(readmeMark+cellLink.ReplaceAllString(table, "$1")+"\n\n")), nil
 }
 
 // recorded returns the subjects of a kind that have a stored result.
 func recorded(products []*product, k kind) []*subject {
 	return slices.DeleteFunc(subjectsOf(products), func(b *subject) bool { return b.Record == nil || b.Product.kind() != k })
-}
-
-// table sums up each subject, with a link to its page in a folder.
-func table(k kind, subjects []*subject, folder string) string {
-	heading := map[kind]string{brokers: "broker", clients: "library"}[k]
-	text := "| " + heading + " | package | 3.1.1: pass | fail | 5.0: pass | fail | date |\n|---|---|--:|--:|--:|--:|---|\n"
-	for _, b := range subjects {
-		text += fmt.Sprintf("| [%s](%s%s) | %s |", b.Name(), folder, b.Product.Page(), b.From)
-		for _, version := range []string{normative.V311, normative.V5} {
-			if n := b.Record.Numbered[version]; n != nil {
-				text += fmt.Sprintf(" %d | %d |", n.Pass, n.Fail)
-			} else {
-				text += " – | – |"
-			}
-		}
-		text += " " + b.Record.Date + " |\n"
-	}
-	return text
 }
 
 // baseline lists the argued failures, with the titles of their arguments as reasons.
