@@ -98,26 +98,49 @@ func (r Result) findingsOfBareVerdicts() (list []Finding) {
 	return list
 }
 
-// statementsByGuarantee returns the numbered statements that a run could have tested.
+// statementsByGuarantee returns the statements by which to measure how well each guarantee was tested.
 func (r Result) statementsByGuarantee() map[guarantee.ID][]Statement {
+	guaranteesOf := testedOnBroker
+	if r.subject().IsClient() {
+		guaranteesOf = testedOnClient
+	}
 	byID := map[guarantee.ID][]Statement{}
 	for _, s := range r.Statements {
-		n, _ := normative.Lookup(s.ID)
-		if !n.Numbered || !r.subject().IsClient() && !n.Observable() {
-			continue
-		}
-		ids := guarantee.Of(s.ID)
-		switch {
-		case guarantee.AboutInvalidInput(s.ID) && (!r.subject().IsClient() || n.Actor == "both"):
-			ids = []guarantee.ID{guarantee.Validation}
-		case len(ids) == 0:
-			ids = []guarantee.ID{guarantee.Protocol}
-		}
-		for _, id := range ids {
+		for _, id := range guaranteesOf(s) {
 			byID[id] = append(byID[id], s)
 		}
 	}
 	return byID
+}
+
+// testedOnBroker returns the guarantees for which a statement counts. Only numbered statements count.
+func testedOnBroker(s Statement) []guarantee.ID {
+	switch n, _ := normative.Lookup(s.ID); {
+	case !n.Numbered || !n.Observable():
+		return nil
+	case guarantee.AboutInvalidInput(s.ID):
+		return []guarantee.ID{guarantee.Validation}
+	}
+	return orProtocol(guarantee.Of(s.ID))
+}
+
+// testedOnClient is testedOnBroker for a client, which must not send invalid packets and must reject them too. That
+// it leaves a message intact is no numbered statement, so other statements count if they were tried.
+func testedOnClient(s Statement) []guarantee.ID {
+	switch n, _ := normative.Lookup(s.ID); {
+	case !n.Numbered && !s.wasTried():
+		return nil
+	case n.Actor == "both" && guarantee.AboutInvalidInput(s.ID):
+		return append(guarantee.Of(s.ID), guarantee.Validation)
+	}
+	return orProtocol(guarantee.Of(s.ID))
+}
+
+func orProtocol(ids []guarantee.ID) []guarantee.ID {
+	if len(ids) == 0 {
+		return []guarantee.ID{guarantee.Protocol}
+	}
+	return ids
 }
 
 // stateWithoutFindings tells how well a guarantee was tested.
@@ -279,6 +302,8 @@ func (row guaranteeRow) NeedsViolation() bool {
 // Words returns the state of the row, such as "2 failures, 1 warning" or "not offered".
 func (row guaranteeRow) Words() string {
 	switch {
+	case len(row.OfConforming()) > 0 && len(row.OfViolating()) > 0:
+		return fmt.Sprintf("%s, and %d more after a violation", countFindings(row.OfConforming()), len(row.OfViolating()))
 	case row.State == hasFindings:
 		return countFindings(row.Findings)
 	case row.Note != "":

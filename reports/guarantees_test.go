@@ -83,7 +83,8 @@ func TestARowSaysWhatIsKnown(t *testing.T) {
 		{"a loss at the other QoS", guarantee.QoS2, with(findingIn(guarantee.QoS1, Failure, conforming)),
 			"partly tested: the losses at QoS 1 may happen here too", "?"},
 		{"a failure needs a violation, and a warning does not", guarantee.Wills,
-			with(findingIn(guarantee.Wills, Failure, violating), findingIn(guarantee.Wills, Warning, conforming)), "1 failure, 1 warning", "! 1"},
+			with(findingIn(guarantee.Wills, Failure, violating), findingIn(guarantee.Wills, Warning, conforming)),
+			"1 warning, and 1 more after a violation", "! 1"},
 		{"only after a violation", guarantee.Wills, with(findingIn(guarantee.Wills, Failure, violating)), "1 failure", "(✗ 1)"},
 		{"a guarantee of a later release", guarantee.Protocol, with(findingIn("later", Failure, conforming)), "1 failure", "✗ 1"},
 	} {

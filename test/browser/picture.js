@@ -7,7 +7,7 @@ const [report, picture] = process.argv.slice(2);
 const browser = await launch();
 try {
   const page = await browser.newPage({ viewport: { width: 1280, height: 900 } });
-  await page.goto(pathToFileURL(report).href);
+  await page.goto(pathToFileURL(report).href + "#findings");
   await page.screenshot({ path: picture });
 } finally {
   await browser.close();

@@ -96,7 +96,7 @@ func (b *subject) findingsOf(r reports.Result, rec *record) []finding {
 		case isIncident && public:
 			stored.ID, stored.Title = f.Kind, title
 		case isIncident:
-			stored.ID, stored.Title, stored.Peer = f.Kind, title+", which is not published", ""
+			stored.ID, stored.Title = f.Kind, title+", which is not published"
 		case rec.Withheld && f.Severity == reports.Warning:
 			continue
 		default:
