@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/mqttcheck/mqttcheck/internal/base/order"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/findings"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/guarantee"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
@@ -39,7 +40,7 @@ func (r Result) guarantees() (rows []guaranteeRow) {
 		return nil
 	}
 	all := slices.Concat(r.Findings, r.findingsOfBareVerdicts())
-	slices.SortStableFunc(all, func(a, b Finding) int { return falseFirst(a.Peer == violating, b.Peer == violating) })
+	slices.SortStableFunc(all, func(a, b Finding) int { return order.FalseFirst(a.Peer == violating, b.Peer == violating) })
 	evidence := r.statementsByGuarantee()
 	for _, g := range guarantee.All {
 		if r.subject().IsClient() && !g.OfClients {
@@ -58,16 +59,6 @@ func (r Result) guarantees() (rows []guaranteeRow) {
 	}
 	noteLossesAtOtherQoS(rows)
 	return rows
-}
-
-func falseFirst(a, b bool) int {
-	switch {
-	case a == b:
-		return 0
-	case b:
-		return -1
-	}
-	return 1
 }
 
 // breaks tells whether a finding belongs to a row. One that names no guarantee of this release must not get lost.

@@ -7,6 +7,8 @@ import (
 	"io"
 	"maps"
 	"slices"
+
+	"github.com/mqttcheck/mqttcheck/internal/base/order"
 )
 
 // maxPage is the size in bytes beyond which the page has packets only for failures.
@@ -173,7 +175,7 @@ func (p *reportPage) addEvidence() error {
 	}
 	room, names := maxPage-len(bare), fileNames{}
 	failuresFirst := slices.Clone(p.Cards)
-	slices.SortStableFunc(failuresFirst, func(a, b *findingCard) int { return falseFirst(a.Verdict != Fail, b.Verdict != Fail) })
+	slices.SortStableFunc(failuresFirst, func(a, b *findingCard) int { return order.FalseFirst(a.Verdict != Fail, b.Verdict != Fail) })
 	for _, card := range failuresFirst {
 		if room <= 0 && card.Verdict != Fail {
 			continue

@@ -43,7 +43,8 @@ var arrows = map[string][]string{
 	"internal/verdict/gate":       {"internal/verdict/grade", "internal/verdict/record", "specs/checkid"},
 	"internal/verdict/record":     {"specs/wire"},
 	"internal/verdict/dissect":    {"internal/base/words", "internal/verdict/record", "specs/wire"},
-	"internal/verdict/findings":   {"internal/mqtt/transcript", "internal/verdict/dissect", "internal/verdict/guarantee", "internal/verdict/record", "specs/normative", "specs/wire"},
+	"internal/verdict/findings":   {"internal/base/order", "internal/mqtt/transcript", "internal/verdict/dissect", "internal/verdict/guarantee", "internal/verdict/record", "specs/normative", "specs/wire"},
+	"internal/base/order":         {},
 	"internal/verdict/guarantee":  {"specs/normative"},
 	"internal/verdict/evidence":   {"internal/verdict/record", "specs/wire"},
 	"internal/verdict/assess":     {"internal/verdict/causes", "internal/verdict/record", "specs/judge", "specs/normative", "specs/wire"},
@@ -76,7 +77,7 @@ var arrows = map[string][]string{
 	"reference":                  {"internal/base/network", "internal/base/waitlock", "reference/...", "github.com/coder/websocket", "golang.org/x/crypto/..."},
 
 	// Reports are of any broker: they read what the suite said, as data.
-	"reports": {"internal/verdict/gate", "internal/verdict/guarantee", "internal/verdict/causes", "internal/verdict/findings", "internal/verdict/dissect", "fuzz/script", "internal/mqtt/fields", "reports/internal/python", "internal/base/words", "github.com/onsi/ginkgo/v2/types", "internal/base/capture", "internal/base/layout", "internal/verdict/grade", "internal/verdict/record", "internal/verdict/specreport", "specs/normative", "specs/checkid", "specs/wire", "golang.org/x/text/..."},
+	"reports": {"internal/base/order", "internal/verdict/gate", "internal/verdict/guarantee", "internal/verdict/causes", "internal/verdict/findings", "internal/verdict/dissect", "fuzz/script", "internal/mqtt/fields", "reports/internal/python", "internal/base/words", "github.com/onsi/ginkgo/v2/types", "internal/base/capture", "internal/base/layout", "internal/verdict/grade", "internal/verdict/record", "internal/verdict/specreport", "specs/normative", "specs/checkid", "specs/wire", "golang.org/x/text/..."},
 
 	"reports/internal/python": {"fuzz/script", "internal/mqtt/fields", "internal/mqtt/peer", "specs/wire"},
 

@@ -3,11 +3,13 @@ package findings
 import (
 	"cmp"
 	"slices"
+
+	"github.com/mqttcheck/mqttcheck/internal/base/order"
 )
 
 // clearer orders offences by how well their traces show a finding. A new failure goes before a known one.
 func clearer(a, b *offence) int {
-	return cmp.Or(weightier(a, b), falseFirst(a.Known, b.Known), falseFirst(a.entangled, b.entangled), simpler(a, b))
+	return cmp.Or(weightier(a, b), order.FalseFirst(a.Known, b.Known), order.FalseFirst(a.entangled, b.entangled), simpler(a, b))
 }
 
 // markEntangled marks each offence whose check fails in another cluster too, or whose trace another cluster may explain.
@@ -32,14 +34,14 @@ func markEntangled(clusters []*cluster) {
 
 // weightier puts a steady failure first.
 func weightier(a, b *offence) int {
-	return cmp.Or(falseFirst(a.unsteady(), b.unsteady()), falseFirst(!a.Fails, !b.Fails))
+	return cmp.Or(order.FalseFirst(a.unsteady(), b.unsteady()), order.FalseFirst(!a.Fails, !b.Fails))
 }
 
 // simpler puts first a trace that has marks, then the fewest conditions, an ordinary message, and the fewest events.
 func simpler(a, b *offence) int {
 	return cmp.Or(
-		falseFirst(a.act == unmarked, b.act == unmarked), falseFirst(a.trigger == "", b.trigger == ""),
-		cmp.Compare(len(a.conditions()), len(b.conditions())), falseFirst(a.aboutSpecialMessages(), b.aboutSpecialMessages()),
+		order.FalseFirst(a.act == unmarked, b.act == unmarked), order.FalseFirst(a.trigger == "", b.trigger == ""),
+		cmp.Compare(len(a.conditions()), len(b.conditions())), order.FalseFirst(a.aboutSpecialMessages(), b.aboutSpecialMessages()),
 		shorter(a, b))
 }
 
@@ -49,14 +51,4 @@ func (o *offence) aboutSpecialMessages() bool {
 
 func shorter(a, b *offence) int {
 	return cmp.Or(cmp.Compare(len(a.Trace), len(b.Trace)), cmp.Compare(a.Check, b.Check), cmp.Compare(a.Statement, b.Statement))
-}
-
-func falseFirst(a, b bool) int {
-	switch {
-	case a == b:
-		return 0
-	case b:
-		return -1
-	}
-	return 1
 }
