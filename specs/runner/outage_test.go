@@ -17,12 +17,21 @@ import (
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
-// managed starts a broker under a service manager. The broker dies of the first packet that is fatal, and is back after a gap.
-// Without a gap it keeps its listener, as under socket activation.
-func managed(t testing.TB, gap time.Duration, fatal func(wire.Packet) bool) (url string) {
+// downtime is how a broker is away after its death.
+type downtime struct {
+	gap time.Duration
+	// proxied keeps the listener open, and connections are closed without CONNACK meanwhile.
+	proxied bool
+}
+
+// managed starts a broker under a service manager. The broker dies of the first packet that is fatal, and comes back.
+func managed(t testing.TB, down downtime, fatal func(wire.Packet) bool) (url string) {
 	n := brokertest.NetworkOf(t)
 	url = brokertest.Nobody(t)
+	var gap time.Duration
 	inner, restartInner := restartable(t, func(address string) io.Closer {
+		time.Sleep(gap)
+		gap = down.gap
 		return brokertest.Reference(t, reference.Options{Listen: []string{"mqtt://" + address}})
 	})
 	var once sync.Once
@@ -35,14 +44,11 @@ func managed(t testing.TB, gap time.Duration, fatal func(wire.Packet) bool) (url
 		}
 		t.Cleanup(func() { l.Close() })
 		die := func() {
-			if gap > 0 {
+			if !down.proxied {
 				l.Close()
+				defer listen()
 			}
 			_ = restartInner(true)
-			if gap > 0 {
-				time.Sleep(gap)
-				listen()
-			}
 		}
 		go brokertest.Screen(n, l, inner, func(_ wire.Connect, _ wire.Version, p wire.Packet) bool {
 			if fatal(p) {
@@ -75,7 +81,7 @@ func hasShortKeepAlive(p wire.Packet) bool {
 func TestADeathIsReportedAlthoughSomethingElseRestartsTheBroker(t *testing.T) {
 	for _, gap := range []time.Duration{5 * time.Millisecond, time.Second} {
 		inVirtualTime(t, func(t testing.TB) {
-			url := managed(t, gap, hasShortKeepAlive)
+			url := managed(t, downtime{gap: gap}, hasShortKeepAlive)
 
 			result, recorded := recordedRun(t, runner.Config{URL: url, Select: timerChecks, Strict: true, NoReduce: true})
 
@@ -90,21 +96,24 @@ func TestADeathIsReportedAlthoughSomethingElseRestartsTheBroker(t *testing.T) {
 	}
 }
 
+// A control round trip may or may not fall into the gap. The restart is one outage either way.
 func TestARestartThatNothingProvesFailsNothing(t *testing.T) {
-	inVirtualTime(t, func(t testing.TB) {
-		url := managed(t, 0, hasShortKeepAlive)
+	for _, gap := range []time.Duration{0, 50 * time.Millisecond, time.Second, 10 * time.Second} {
+		inVirtualTime(t, func(t testing.TB) {
+			url := managed(t, downtime{gap: gap, proxied: true}, hasShortKeepAlive)
 
-		result, recorded := recordedRun(t, runner.Config{URL: url, Select: timerChecks, Strict: true, NoReduce: true})
+			result, recorded := recordedRun(t, runner.Config{URL: url, Select: timerChecks, Strict: true, NoReduce: true})
 
-		if o := recorded.Outages; len(result.Findings) > 0 || len(o) != 1 || o[0].Excuse.Rule != record.UnprovedRestart {
-			t.Errorf("outages %+v, findings %+v", o, result.Findings)
-		}
-	})
+			if o := recorded.Outages; len(result.Findings) > 0 || len(o) != 1 || o[0].Excuse.Rule != record.UnprovedRestart {
+				t.Errorf("gap %s: outages %+v, findings %+v", gap, o, result.Findings)
+			}
+		})
+	}
 }
 
 func TestADeathInTheProfileIsReportedAlthoughTheBrokerIsBack(t *testing.T) {
 	inVirtualTime(t, func(t testing.TB) {
-		url := managed(t, 5*time.Millisecond, func(p wire.Packet) bool {
+		url := managed(t, downtime{gap: 5 * time.Millisecond}, func(p wire.Packet) bool {
 			connect, ok := p.(wire.Connect)
 			return ok && connect.Will != nil
 		})

@@ -60,6 +60,7 @@ func (v *Investigator) Patience() time.Duration { return 5*max(v.Target.Timeout,
 // After a *supervisor.Setback the broker serves all the same.
 func (v *Investigator) restart(ctx context.Context, kill bool, askedBy ...string) error {
 	v.recent = recent{}
+	v.ongoing = false
 	err := v.Broker.Renew(ctx, kill, v.Say)
 	var setback *supervisor.Setback
 	v.down = err != nil && !errors.As(err, &setback)
@@ -101,7 +102,7 @@ func (v *Investigator) lookAlone(ctx context.Context) *supervisor.Fault {
 	case fault.State == supervisor.Interrupted:
 		v.Interrupted(fault, nil)
 	case fault.Full():
-		v.Excuse(fault, nil, record.ConnectionLimit)
+		v.Rejected(fault, nil)
 	default:
 		return fault
 	}

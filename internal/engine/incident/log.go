@@ -3,6 +3,7 @@ package incident
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/engine/supervisor"
@@ -18,6 +19,23 @@ type Log struct {
 	outages   []record.Outage
 	incidents []*incident
 	first     time.Time
+	ongoing   bool // the last outage may be the beginning of a restart, which the next one completes
+}
+
+// add records an outage, or the end of an ongoing outage.
+func (l *Log) add(o record.Outage) {
+	if l.ongoing {
+		last := len(l.outages) - 1
+		began := l.outages[last]
+		l.outages = l.outages[:last]
+		if !strings.Contains(began.Observed, o.Observed) {
+			began.Observed += "; " + o.Observed
+		}
+		o.Observed = began.Observed
+		o.Checks = slices.Compact(slices.Sorted(slices.Values(slices.Concat(began.Checks, o.Checks))))
+	}
+	l.ongoing = false
+	l.outages = append(l.outages, o)
 }
 
 // incident is a broker that died, stalled or stopped routing.
@@ -98,7 +116,7 @@ func (in *incident) learn(l *hazard.Learner, fatal hazard.Exchange) {
 // open records an outage with an incident of its own.
 func (l *Log) open(fault *supervisor.Fault, running []Suspect) *incident {
 	in := newIncident(fault, running)
-	l.outages = append(l.outages, record.Outage{Kind: string(in.Kind), Observed: fault.Seen, Checks: ids(running)})
+	l.add(record.Outage{Kind: string(in.Kind), Observed: fault.Seen, Checks: ids(running)})
 	l.incidents = append(l.incidents, in)
 	if l.first.IsZero() {
 		l.first = in.at
@@ -127,7 +145,17 @@ func (l *Log) Excuse(fault *supervisor.Fault, checks []string, rule record.Rule)
 	case fault.State == supervisor.Interrupted:
 		o.Kind = record.OutageInterrupted
 	}
-	l.outages = append(l.outages, o)
+	l.add(o)
+}
+
+// Rejected records a broker that seems full.
+func (l *Log) Rejected(fault *supervisor.Fault, checks []string) {
+	rule := record.ConnectionLimit
+	if fault.MayRestart {
+		rule = record.UnprovedRestart
+	}
+	l.Excuse(fault, checks, rule)
+	l.ongoing = fault.MayRestart
 }
 
 // excuse records an outage in which the broker has not failed.

@@ -122,7 +122,7 @@ func (w *watch) finish(l look, shared time.Time, ending bool) (passed []attempt)
 		w.fault = l.fault
 	}
 	if w.full && !wasFull {
-		w.Investigator.Excuse(l.fault, w.unconfirmed(), record.ConnectionLimit)
+		w.Investigator.Rejected(l.fault, w.unconfirmed())
 	}
 	return passed
 }

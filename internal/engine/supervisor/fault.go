@@ -22,6 +22,9 @@ type Fault struct {
 	// Certain tells that the broker has died, even if it serves again by now. A refused connection does not
 	// prove that: some systems refuse connections while the queue of a listener is full.
 	Certain bool
+	// MayRestart tells that a broker which seems full has also closed an idle connection, as in a restart behind
+	// a proxy. A later [Broker.Look] reports how that has ended.
+	MayRestart bool
 	// Exit is set if the broker's process has ended.
 	Exit *Exit
 }

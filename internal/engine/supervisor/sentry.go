@@ -67,13 +67,23 @@ func (b *Broker) MakeRoom() {
 	b.StopWatching()
 }
 
+// collectSentries takes in what the sentries have seen. It tells whether one has newly lost its connection to
+// a broker that may still be alive.
+func (b *Broker) collectSentries() (closed bool) {
+	for _, s := range b.sentries {
+		known := s.closed
+		s.collect()
+		closed = closed || s.closed && !known && !s.refused
+	}
+	return closed
+}
+
 // askSentries combines the result of a round trip with what the sentries have seen.
 func (b *Broker) askSentries(ctx context.Context, trip *Fault) *Fault {
 	serves := trip == nil || trip.State == Interrupted
 	refused := trip != nil && (trip.State == Dead || trip.State == Interrupted)
 	fault := trip
 	for _, s := range b.sentries {
-		s.collect()
 		switch {
 		case s.closed && (s.refused || refused):
 			fault = &Fault{State: Dead, Certain: true, Seen: "it closed an idle connection, and a new connection was refused"}
@@ -85,8 +95,9 @@ func (b *Broker) askSentries(ctx context.Context, trip *Fault) *Fault {
 			s.post(ctx)
 		}
 	}
-	if len(b.sentries) > 0 && fault != nil && fault.Full() {
+	if fault != nil && fault.Full() {
 		b.MakeRoom()
+		fault.MayRestart = len(b.sentries) > 0
 	}
 	return fault
 }

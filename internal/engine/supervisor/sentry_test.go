@@ -7,6 +7,43 @@ import (
 	"time"
 )
 
+func TestARoundTripBeforeTheCloseDoesNotShowThatTheBrokerIsBack(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ended := make(chan struct{})
+		var back time.Time
+		serves := func() *Fault {
+			if time.Now().Before(back) {
+				return &Fault{State: Closing}
+			}
+			return nil
+		}
+		first := make(chan (<-chan struct{}), 1)
+		first <- ended
+		close(first)
+		connect := func(context.Context) (*IdleClient, *Fault) {
+			return &IdleClient{Ended: <-first, Term: time.Hour, Flooded: func() bool { return false }, Leave: func() {}}, serves()
+		}
+		b := Broker{Control: func(context.Context, time.Duration) *Fault {
+			fault := serves()
+			if back.IsZero() {
+				back = time.Now().Add(time.Second)
+				close(ended)
+			}
+			return fault
+		}}
+		b.Watch(t.Context(), []Connector{connect})
+		defer b.StopWatching()
+
+		during := b.Look(t.Context(), time.Minute)
+		time.Sleep(time.Second)
+		after := b.Look(t.Context(), time.Minute)
+
+		if during == nil || !during.MayRestart || after == nil || after.State != Interrupted || !b.Watching() {
+			t.Errorf("during the restart %+v, after it %+v, still watching: %t", during, after, b.Watching())
+		}
+	})
+}
+
 func TestOnlyACloseAndARefusalTogetherProveADeath(t *testing.T) {
 	refused := &Fault{State: Dead}
 	for name, tc := range map[string]struct {

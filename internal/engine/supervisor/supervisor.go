@@ -49,6 +49,9 @@ func ProcessOf(p *proc.Process) Process {
 // Look makes a control round trip. It also reports a death or an interruption since the previous look.
 func (b *Broker) Look(ctx context.Context, wait time.Duration) *Fault {
 	fault := b.Control(ctx, wait)
+	if ctx.Err() == nil && b.collectSentries() && fault == nil {
+		fault = b.Control(ctx, wait) // the first may have passed before the broker went away
+	}
 	if ctx.Err() != nil {
 		return cmp.Or(b.Death(), fault)
 	}
