@@ -86,7 +86,7 @@ func withAll(terms []string, ofChecks map[string][]string) (matches []Match) {
 
 // score rates a statement for a term that spaced has returned. It is 0 if the term does not appear.
 func score(term string, st normative.Statement, ofChecks []string) (n int) {
-	has := func(text string) bool { return strings.Contains(spaced(text), term) }
+	has := func(text string) bool { return beginsWord(term, spaced(text)) }
 	if has(st.Title) {
 		n += inTitle
 	}
@@ -100,6 +100,20 @@ func score(term string, st normative.Statement, ofChecks []string) (n int) {
 		n += inCheck
 	}
 	return n
+}
+
+// beginsWord tells whether a term appears in a text from the beginning of a word. Both come from spaced.
+// Spaces within the term do not count: "keepalive" finds "Keep Alive", and "clean session" finds "CleanSession".
+func beginsWord(term, text string) bool {
+	term = strings.ReplaceAll(term, " ", "")
+	rest := strings.ReplaceAll(text, " ", "")
+	for word := range strings.FieldsSeq(text) {
+		if strings.HasPrefix(rest, term) {
+			return true
+		}
+		rest = rest[len(word):]
+	}
+	return false
 }
 
 // spaced returns the words of a text in lower case, each after one space. A dollar sign counts as a word,

@@ -38,6 +38,8 @@ func TestSearch(t *testing.T) {
 		{"the title of the section", "shared subscriptions", "v5/MQTT-4.8.2-6", true},
 		{"the key", "survives creator", "v5/4.8.2-survives-creator", true},
 		{"a hyphen for a space", "keep-alive", "v5/MQTT-3.1.2-22", true},
+		{"two words as one", "keepalive", "v5/MQTT-3.1.2-22", true},
+		{"one word as two", "clean session", "v311/MQTT-3.1.2-6", true},
 		{"a topic", "$share", "v5/MQTT-4.8.2-1", true},
 		{"a topic is not the word", "$share", "v5/4.8.1-own-copy", false},
 		{"words that are apart", "reconnects shared", "v5/MQTT-4.8.2-4", true},
