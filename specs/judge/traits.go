@@ -37,6 +37,7 @@ func Traits(h wire.History) []string {
 		note("window", window)
 		note("packet-limit", hasPacketLimit(c))
 		note("reconnect", c.Before != nil)
+		note("unacknowledged", c.Before != nil && slices.ContainsFunc(c.Before.Flights, func(f *flight) bool { return f.OverOn != c.Before }))
 		note("pipelined", len(c.Sent) > 1 && c.Sent[1].At < c.Answered)
 		note("disconnect-code", c.Disconnect.Code != 0)
 		note("keep-alive", c.Connect.KeepAlive > 0 && c.Connect.KeepAlive <= shortTimer)
@@ -60,7 +61,7 @@ func Traits(h wire.History) []string {
 		note("empty-payload", m.Payload == "")
 		note("reused-identifier", m.Reuses != nil)
 		note("qos2", m.Packet.QoS == 2)
-		note("unusual-topic", !ordinary("x"+m.Topic.Name))
+		note("unusual-topic", !ordinary("x"+m.Topic.Name) || punctuated(m.Topic.Name))
 		for _, to := range m.Topic.Audience {
 			note("overlap", len(m.Topic.Filters(to)) > 1)
 		}
@@ -72,6 +73,11 @@ func Traits(h wire.History) []string {
 		note("replaced", !s.First)
 		note("several-filters", s.Several)
 		note("wildcard", s.Of.Wildcard())
+		note("unusual-topic", punctuated(s.Filter))
 	}
 	return slices.Sorted(maps.Keys(has))
 }
+
+// punctuated tells whether a topic or filter has a character that means nothing in MQTT, but may in a broker
+// that maps topics to the names of another protocol.
+func punctuated(name string) bool { return strings.ContainsAny(name, "!\"%&'()*,.:;<=>?@[\\]^`{|}~") }

@@ -21,7 +21,16 @@ func TestTraitsAreWhatTheClientsUse(t *testing.T) {
 		"overlap replaced unsubscribe v5 wildcard": func(s *stage) {
 			s.connect("c1").subscribe(topic, 0).subscribe(topic, 0).subscribe("t/#", 0).publish(msg("m", 0)).unsubscribe(topic)
 		},
-		"invalid v5": func(s *stage) { s.connect("c1").send(wire.Raw{0, 0}) },
+		"reconnect unacknowledged v5": func(s *stage) {
+			sub, _ := inFlight(s, 1)
+			sub.cut().resume("c1")
+		},
+		"reconnect v5": func(s *stage) {
+			sub, _ := inFlight(s, 1)
+			sub.send(ack(wire.PUBACK, 1)).cut().resume("c1")
+		},
+		"unusual-topic v5": func(s *stage) { s.connect("c1").publish(on("t/a,b", msg("m", 0))) },
+		"invalid v5":       func(s *stage) { s.connect("c1").send(wire.Raw{0, 0}) },
 		"invalid invalid-ack v5": func(s *stage) {
 			sub, _ := inFlight(s, 1)
 			sub.send(ack(wire.PUBCOMP, 1))

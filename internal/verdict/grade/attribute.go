@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/mqttcheck/mqttcheck/internal/base/order"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/checkid"
 )
@@ -24,7 +25,7 @@ func (g grading) attribute() {
 	}
 	// A reduced or simple history can hold the cause of a richer one, but not the reverse.
 	slices.SortStableFunc(open, func(a, b general) int {
-		return cmp.Or(trueFirst(a.generated(), b.generated()), cmp.Compare(len(a.Traits), len(b.Traits)))
+		return cmp.Or(order.FalseFirst(!a.generated(), !b.generated()), cmp.Compare(len(a.Traits), len(b.Traits)))
 	})
 	faults := g.exactFaults()
 	for _, v := range open {
@@ -106,14 +107,4 @@ func (s *sheet) addBroad() {
 			}
 		}
 	}
-}
-
-func trueFirst(a, b bool) int {
-	switch {
-	case a == b:
-		return 0
-	case a:
-		return -1
-	}
-	return 1
 }

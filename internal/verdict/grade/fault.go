@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/mqttcheck/mqttcheck/internal/base/order"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/causes"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/normative"
@@ -47,7 +48,8 @@ func (g grading) exactFaults() (list []fault) {
 var incidental = map[string][]string{
 	"wildcard": {"4.7"}, "unusual-topic": {"4.7"}, "qos2": {"4.3.3"}, "replaced": {"3.8.4"}, "unsubscribe": {"3.10"},
 	"dollar": {"4.7"}, "several-filters": {"3.8.4"}, "overlap": {"3.3.4", "3.3.5"}, "both-directions": {"2.2.1", "2.3.1"},
-	"reconnect": {"3.1.2.4", "3.1.2.5", "3.1.2.11.2", "3.1.3.2.2", "3.1.4", "3.2.2", "3.3.1.1", "4.1", "4.4", "4.5", "4.6"},
+	"reconnect":      {"3.1.2.4", "3.1.2.5", "3.1.2.11.2", "3.1.3.2.2", "3.1.4", "3.2.2", "3.3.1.1", "4.1", "4.4", "4.5", "4.6"},
+	"unacknowledged": {"2.2.1", "2.3.1", "3.3.1.1", "4.4"},
 }
 
 const misrouted = lostMessage | notRetransmitted | undueMessage
@@ -127,7 +129,7 @@ func causeOf(d *Decision, faults []fault) string {
 		if f.Statement == d.Statement {
 			return f.Statement
 		}
-		if best == nil || cmp.Or(trueFirst(f.shows&h != 0, best.shows&h != 0), len(best.needs)-len(f.needs)) < 0 {
+		if best == nil || cmp.Or(order.FalseFirst(f.shows&h == 0, best.shows&h == 0), len(best.needs)-len(f.needs)) < 0 {
 			best = &faults[i]
 		}
 	}

@@ -76,6 +76,7 @@ func TestAnotherFailureNeverHidesALoss(t *testing.T) {
 		"too many in flight":         {wrong("v5/MQTT-3.3.4-9"), "window", "window expiry", false},
 		"topics with $":              {wrong("v5/MQTT-4.7.2-1"), "wildcard dollar", "wildcard", false},
 		"a wrong DUP flag":           {wrong("v5/MQTT-3.3.1-3"), "reconnect", "reconnect", false},
+		"a retransmission":           {missing("v5/MQTT-4.4.0-1", wire.PUBLISH), "reconnect unacknowledged", "reconnect", false},
 		"a missing answer":           {missing("v5/MQTT-3.8.4-1", wire.SUBACK), "", "", false},
 		"an accepted invalid packet": {missing("v5/MQTT-3.8.3-2", wire.PUBLISH), "", "", false},
 	} {
