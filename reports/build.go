@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"slices"
 	"time"
 
 	"github.com/onsi/ginkgo/v2/types"
@@ -95,6 +96,7 @@ func newResult(info RunInfo) Result {
 		Target: info.Target, Broker: info.Broker,
 	}
 	r.Target.URL = MaskURL(r.Target.URL)
+	r.Target.Also = slices.Clone(r.Target.Also)
 	for i, u := range r.Target.Also {
 		r.Target.Also[i] = MaskURL(u)
 	}

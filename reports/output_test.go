@@ -102,6 +102,18 @@ func TestCheckPaths(t *testing.T) {
 	}
 }
 
+// A run builds interim results, and goes on using the addresses.
+func TestBuildMasksOnlyItsOwnCopyOfTheAddresses(t *testing.T) {
+	const url = "ws://h/mqtt?token=secret"
+	info := RunInfo{Target: Target{Also: []string{url}}}
+
+	shown := Build(info, nil).Target.Also[0]
+
+	if used := info.Target.Also[0]; used != url || shown != "ws://h/mqtt?***" {
+		t.Errorf("the run uses %s, and the result shows %s", used, shown)
+	}
+}
+
 func TestMask(t *testing.T) {
 	for in, want := range map[string]string{
 		"mqtt://localhost:1883":         "mqtt://localhost:1883",
