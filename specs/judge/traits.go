@@ -37,6 +37,7 @@ func Traits(h wire.History) []string {
 		note("window", window)
 		note("packet-limit", hasPacketLimit(c))
 		note("reconnect", c.Before != nil)
+		note("take-over", c.Before != nil && c.Asked < min(c.Before.Disconnected, c.Before.Cut, c.Before.Ended))
 		note("unacknowledged", c.Before != nil && slices.ContainsFunc(c.Before.Flights, func(f *flight) bool { return f.OverOn != c.Before }))
 		note("pipelined", len(c.Sent) > 1 && c.Sent[1].At < c.Answered)
 		note("disconnect-code", c.Disconnect.Code != 0)

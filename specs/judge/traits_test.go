@@ -29,8 +29,9 @@ func TestTraitsAreWhatTheClientsUse(t *testing.T) {
 			sub, _ := inFlight(s, 1)
 			sub.send(ack(wire.PUBACK, 1)).cut().resume("c1")
 		},
-		"unusual-topic v5": func(s *stage) { s.connect("c1").publish(on("t/a,b", msg("m", 0))) },
-		"invalid v5":       func(s *stage) { s.connect("c1").send(wire.Raw{0, 0}) },
+		"reconnect take-over v5": func(s *stage) { s.connect("c1").resume("c1") },
+		"unusual-topic v5":       func(s *stage) { s.connect("c1").publish(on("t/a,b", msg("m", 0))) },
+		"invalid v5":             func(s *stage) { s.connect("c1").send(wire.Raw{0, 0}) },
 		"invalid invalid-ack v5": func(s *stage) {
 			sub, _ := inFlight(s, 1)
 			sub.send(ack(wire.PUBCOMP, 1))

@@ -32,7 +32,13 @@ func (g grading) attribute() {
 		d := v.Decision
 		// The parts of a scenario that fails only sometimes may have passed by chance.
 		reduced := v.generated() && d.Confirmation.Result != record.Intermittent
-		d.attribute(cmp.Or(d.FollowsFrom, causeOf(d, faults)), reduced)
+		cause := cmp.Or(d.FollowsFrom, causeOf(d, faults))
+		// Without a broad statement, the violation would show nowhere but under its cause.
+		if wouldMove := d.Broad == "" && cause != "" && cause != d.Statement; wouldMove && d.FollowsFrom == "" {
+			cause = causeOf(d, likelyCauses(d, faults))
+			reduced = false
+		}
+		d.attribute(cause, reduced)
 		if d.FollowsFrom == "" && d.Verdict == record.Fail {
 			faults = append(faults, faultOf(d))
 		}

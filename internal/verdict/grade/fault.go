@@ -49,7 +49,7 @@ var incidental = map[string][]string{
 	"wildcard": {"4.7"}, "unusual-topic": {"4.7"}, "qos2": {"4.3.3"}, "replaced": {"3.8.4"}, "unsubscribe": {"3.10"},
 	"dollar": {"4.7"}, "several-filters": {"3.8.4"}, "overlap": {"3.3.4", "3.3.5"}, "both-directions": {"2.2.1", "2.3.1"},
 	"reconnect":      {"3.1.2.4", "3.1.2.5", "3.1.2.11.2", "3.1.3.2.2", "3.1.4", "3.2.2", "3.3.1.1", "4.1", "4.4", "4.5", "4.6"},
-	"unacknowledged": {"2.2.1", "2.3.1", "3.3.1.1", "4.4"},
+	"unacknowledged": {"2.2.1", "2.3.1", "3.3.1.1", "4.4"}, "take-over": {"3.1.4"},
 }
 
 const misrouted = lostMessage | notRetransmitted | undueMessage
@@ -137,6 +137,27 @@ func causeOf(d *Decision, faults []fault) string {
 		return ""
 	}
 	return best.Statement
+}
+
+// commonplace are the traits that too many histories have to connect two of them.
+var commonplace = []string{"v311", "v5", "invalid", "reconnect"}
+
+// likelyCauses returns the faults that something connects with a violation: the history, the harm that both show,
+// or a feature that the fault needs. A broker with many faults always has one that could do some harm anywhere.
+func likelyCauses(d *Decision, faults []fault) (likely []fault) {
+	h := d.harm()
+	if h&(misrouted|wrongAnswer) == 0 { // few faults can do any other harm
+		return faults
+	}
+	isFeature := func(trait string) bool { return !slices.Contains(commonplace, trait) }
+	for _, f := range faults {
+		vague := f.shows&wrongMessage == wrongMessage
+		sameHarm := f.shows == h || f.shows&h != 0 && !vague
+		if f.Evidence == d.Evidence || sameHarm || slices.ContainsFunc(f.needs, isFeature) {
+			likely = append(likely, f)
+		}
+	}
+	return likely
 }
 
 // provokedBy tells whether a history with these traits has all that the fault needs.

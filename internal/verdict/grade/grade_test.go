@@ -109,6 +109,16 @@ func TestAViolationWithoutABroadStatement(t *testing.T) {
 	wantViolations(t, runOf(a, late), scenario)
 }
 
+func TestAFaultThatOnlyCouldLoseAWillDoesNotHideItsLoss(t *testing.T) {
+	const identifier = "v5/MQTT-2.2.1-4"
+	a := attempt(scenario, "will alias reconnect", lostWill)
+	anywhere := attempt(handWritten, "reconnect", wrong(identifier))
+	withTheSameFeature := attempt(handWritten, "alias", wrong(identifier))
+
+	wantViolations(t, runOf(a, anywhere), scenario, "warn "+will+" [uncertain-statement]")
+	wantViolations(t, runOf(a, withTheSameFeature), scenario, "fail "+identifier+" [common-cause] "+identifier)
+}
+
 func TestASecondAttempt(t *testing.T) {
 	absent := missing(loss, wire.PUBLISH)
 	again := func(c record.Conditions, outcomes ...record.Outcome) record.Attempt {
