@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"reflect"
 	"slices"
 	"strings"
 
@@ -31,6 +32,8 @@ type arrival struct {
 	*delivery
 	m    *message
 	subs []*subscription
+	// orTwin tells that it may also be a later message that differs from m in nothing but its Packet Identifier.
+	orTwin bool
 }
 
 // finding begins the report of a delivery that violates a rule.
@@ -87,13 +90,19 @@ func (j *judge) deliveries() {
 		j.noLocal, j.will, j.count, j.oneMember, j.qos, j.retainFlag, j.retainedStore, j.earlier, j.acknowledged, j.firstDup,
 		j.expiry, j.properties, j.subscriptionIdentifiers, j.order,
 	}
+	// These do not depend on when the message was sent, or how often it has arrived.
+	rulesOfTwins := []func(*arrival) *finding{j.noLocal, j.qos, j.retainFlag, j.properties, j.subscriptionIdentifiers}
 	for _, d := range j.Deliveries {
 		a := j.identify(d)
 		if a == nil {
 			continue
 		}
+		applicable := rules
+		if a.orTwin {
+			applicable = rulesOfTwins
+		}
 		var first *finding
-		for _, apply := range rules { // each also keeps its own books
+		for _, apply := range applicable { // each also keeps its own books
 			if f := apply(a); first == nil {
 				first = f
 			}
@@ -127,10 +136,23 @@ func (j *judge) identify(d *delivery) *arrival {
 	case len(subs) == 0:
 		j.unsubscribed(d, sent[0])
 	case j.emptyRetained(d, sent, subs):
-	case len(sent) == 1 && !sent[0].Doubtful() && d.At < c.Server.Unread:
-		return &arrival{d, sent[0], j.unserved(d, sent[0], subs)}
+	case d.At >= c.Server.Unread:
+	case len(sent) == 1 && !sent[0].Doubtful():
+		return &arrival{delivery: d, m: sent[0], subs: j.unserved(d, sent[0], subs)}
+	case areTwins(sent) && all(subs, func(s *subscription) bool { return s.Granted < sent[0].At && s.Ending > d.At }):
+		return &arrival{delivery: d, m: sent[0], subs: subs, orTwin: true}
 	}
 	return nil
+}
+
+// areTwins tells whether one connection has published the same message several times, without RETAIN.
+func areTwins(sent []*message) bool {
+	first := sent[0]
+	return all(sent, func(m *message) bool {
+		packet := m.Packet
+		packet.ID = first.Packet.ID
+		return m.Conn == first.Conn && !m.Will && !packet.Retain && !m.Doubtful() && reflect.DeepEqual(packet, first.Packet)
+	})
 }
 
 // foreign judges a message that belongs to another history of the same run.

@@ -124,6 +124,11 @@ var deliveries = []violation{
 	{"subscription-identifier-missing - MQTT-3.3.4-3", func(s *stage) {
 		s.connect("c1").subscribeWith(plainly, number(wire.SubscriptionIdentifier, 7)).publish(msg("m", 0)).deliver(msg("m", 0))
 	}},
+	{"subscription-identifier-missing - MQTT-3.3.4-3", func(s *stage) { // whichever of the two messages it is
+		sub := s.connect("c1").subscribeWith(plainly, number(wire.SubscriptionIdentifier, 7))
+		s.connect("c2").publish(msg("m", 0)).publish(msg("m", 0))
+		sub.deliver(msg("m", 0))
+	}},
 	{"subscription-identifier-missing - 3.8.4-subscription-ids-in-session general", func(s *stage) {
 		s.connect("c1", persistent).subscribeWith(plainly, number(wire.SubscriptionIdentifier, 7)).leave().
 			resume("c1").publish(msg("m", 0)).deliver(msg("m", 0))

@@ -10,6 +10,16 @@ import (
 
 // permitted has histories that look like violations and are none, in MQTT 5.0.
 var permitted = map[string]func(s *stage){
+	"one payload at two QoS levels": func(s *stage) {
+		sub := s.connect("c1").subscribe(topic, 1)
+		s.connect("c2").publish(msg("m", 0)).publish(msg("m", 1))
+		sub.deliver(msg("m", 1)).deliver(msg("m", 0))
+	},
+	"the same message twice": func(s *stage) {
+		sub := s.connect("c1").subscribe(topic, 0)
+		s.connect("c2").publish(msg("m", 0)).publish(msg("m", 0))
+		sub.deliver(msg("m", 0)).deliver(msg("m", 0))
+	},
 	"the first of two copies in flight is retransmitted with its own identifier": func(s *stage) {
 		sub, _ := inFlight(s, 1)
 		sub.get(numbered(2, msg("m", 1))).cut().resume("c1").get(dup(msg("m", 1)))

@@ -66,7 +66,7 @@ func (a *arrival) narrowedToLookups() *arrival {
 	if !a.Packet.Retain || a.live() || len(asking) == 0 {
 		return a
 	}
-	return &arrival{a.delivery, a.m, asking}
+	return &arrival{delivery: a.delivery, m: a.m, subs: asking}
 }
 
 // mayBeForwarded tells whether the server may have routed a message only after it made one of the
