@@ -139,8 +139,9 @@ func causeOf(d *Decision, faults []fault) string {
 	return best.Statement
 }
 
-// commonplace are the traits that too many histories have to connect two of them.
-var commonplace = []string{"v311", "v5", "invalid", "reconnect"}
+// commonplace are the traits that too many histories have to connect two of them. Many checks have a will
+// only to see that a connection has ended.
+var commonplace = []string{"v311", "v5", "invalid", "reconnect", "will"}
 
 // likelyCauses returns the faults that something connects with a violation: the history, the harm that both show,
 // or a feature that the fault needs. A broker with many faults always has one that could do some harm anywhere.

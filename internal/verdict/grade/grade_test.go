@@ -112,7 +112,7 @@ func TestAViolationWithoutABroadStatement(t *testing.T) {
 func TestAFaultThatOnlyCouldLoseAWillDoesNotHideItsLoss(t *testing.T) {
 	const identifier = "v5/MQTT-2.2.1-4"
 	a := attempt(scenario, "will alias reconnect", lostWill)
-	anywhere := attempt(handWritten, "reconnect", wrong(identifier))
+	anywhere := attempt(handWritten, "reconnect will", wrong(identifier))
 	withTheSameFeature := attempt(handWritten, "alias", wrong(identifier))
 
 	wantViolations(t, runOf(a, anywhere), scenario, "warn "+will+" [uncertain-statement]")
