@@ -49,7 +49,7 @@ var arrows = map[string][]string{
 	"internal/verdict/evidence":   {"internal/verdict/record", "specs/wire"},
 	"internal/verdict/assess":     {"internal/verdict/causes", "internal/verdict/record", "specs/judge", "specs/normative", "specs/wire"},
 	"internal/verdict/specreport": {"internal/base/label", "internal/verdict/record", "specs/checkid", "specs/normative", "github.com/onsi/ginkgo/v2/types"},
-	"internal/verdict/grade":      {"internal/verdict/causes", "internal/verdict/record", "internal/mqtt/protocol", "specs/checkid", "specs/normative", "specs/wire"},
+	"internal/verdict/grade":      {"internal/base/order", "internal/verdict/causes", "internal/verdict/record", "internal/mqtt/protocol", "specs/checkid", "specs/normative", "specs/wire"},
 	"internal/base/label":         {},
 
 	// What a run may do to a broker.
