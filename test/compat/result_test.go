@@ -9,6 +9,7 @@ import (
 
 	"github.com/mqttcheck/mqttcheck/internal/base/network"
 	"github.com/mqttcheck/mqttcheck/internal/cli/embedded"
+	"github.com/mqttcheck/mqttcheck/internal/engine/files/stamp"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 	"github.com/mqttcheck/mqttcheck/internal/testkit/virtual"
 	"github.com/mqttcheck/mqttcheck/reports"
@@ -274,5 +275,18 @@ func TestStoredReportsAreReplaced(t *testing.T) {
 				t.Error("the report is unchanged")
 			}
 		})
+	}
+}
+
+// A script whose checksum is not recognised is taken for a user's edit, and is never replaced.
+func TestTheChecksumsOfStoredScriptsHold(t *testing.T) {
+	t.Parallel()
+	for _, pattern := range []string{"stored/findings/*.mqr", "stored/reports/reproducers/*.mqr"} {
+		for _, path := range released(t, pattern) {
+			stamped := strings.Contains(string(read(t, path)), "\n# mqttcheck checksum ")
+			if got := stamp.Unedited(path); got != stamped {
+				t.Errorf("%s is taken for unedited: %v, want %v", path, got, stamped)
+			}
+		}
 	}
 }

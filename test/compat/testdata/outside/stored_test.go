@@ -75,6 +75,9 @@ func TestStoredBaselinesAreReadWhole(t *testing.T) {
 	forEach(t, "*/baseline*.txt", func(t *testing.T, path string) {
 		text := string(must(os.ReadFile(path)))
 		known := must(reports.ReadBaseline(strings.NewReader(text)))
+		if strings.HasPrefix(text, "mqttcheck-baseline") {
+			t.Skip("the API does not show the lines of a recorded baseline; TestBaselinesAreLoadedWhole compares them")
+		}
 		n := 0
 		for line := range strings.Lines(text) {
 			entry, reason, _ := strings.Cut(strings.TrimSpace(line), "  # ")
@@ -128,9 +131,12 @@ func TestAStoredFuzzSummaryIsReadWhole(t *testing.T) {
 }
 
 func TestStoredScriptsAreReadWhole(t *testing.T) {
-	// The comment of a step describes its bytes, and may be reworded.
+	// The comment of a step describes its bytes, and may be reworded. The checksum belongs to the file, not to the script.
 	bare := func(text []byte) (s string) {
 		for line := range strings.Lines(string(text)) {
+			if strings.HasPrefix(line, "# mqttcheck checksum ") {
+				continue
+			}
 			step, _, _ := strings.Cut(line, "  # ")
 			s += strings.TrimSpace(step) + "\n"
 		}
