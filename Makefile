@@ -11,7 +11,7 @@ LONG = $(TEST) -count=1 -timeout 6h -run .
 PROOF = $(LONG) ./test/proof -all
 CLIENT_PROOF = $(LONG) ./specs/client -all
 
-.PHONY: help build test integration lint docs proof policies pairs sets gate matrix browser fuzz bench package release
+.PHONY: help build test integration lint docs proof policies pairs sets gate matrix browser fuzz bench gobench package release
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z]+:.*## / { printf "make %-12s %s\n", $$1, $$2 }' Makefile
@@ -91,7 +91,13 @@ fuzz: ## run each native fuzz target (FUZZTIME=30s)
 	  done; \
 	done
 
-bench: ## print the speed of the suite, the store, the fuzzer and the soak test
+# BASE and NEW are each a commit or the path of an mqttcheck. BASE is the latest release, and NEW the working tree.
+BASE ?= c010b6b8
+RUNS ?= 3
+bench: ## print the cost of a run beside that of a commit; needs Linux and mosquitto (BASE=, NEW=, RUNS=3, ONLY=MODES)
+	$(GO) run ./test/bench -base '$(BASE)' -new '$(NEW)' -runs $(RUNS) -only '$(ONLY)'
+
+gobench: ## run the Go benchmarks: deep and distant runs, the store, the fuzzer and the soak test
 	$(GO) test -p 1 -timeout 30m -run '^$$' -bench . ./specs/runner ./reference/store ./fuzz/... ./internal/engine/soak
 
 GORELEASER ?= goreleaser

@@ -143,6 +143,9 @@ var arrows = map[string][]string{
 	"internal/testkit/tier":    {},
 	"internal/testkit/virtual": {"internal/testkit/memnet", "internal/base/network", "github.com/onsi/ginkgo/v2"},
 
+	// What benchmarks measure.
+	"internal/testkit/footprint": {},
+
 	// Where the suite and the reference broker meet.
 	"internal/cli/embedded":       {"internal/engine/testserver", "reference/client", "reference/packet", "internal/engine/reduce", "internal/base/network", "internal/engine/scheduler", "reference", "specs/probe", "specs/runner"},
 	"internal/testkit/brokertest": {"internal/base/network", "reference", "reference/core", "specs/wire"},
