@@ -17,6 +17,9 @@ import (
 // cleanUpTime bounds the clean-up of one play.
 const cleanUpTime = 10 * time.Second
 
+// closeTime is how long a clean-up waits for the broker to close the connection after DISCONNECT.
+const closeTime = 100 * time.Millisecond
+
 // cleanUp removes the Sessions and retained messages of a play, and returns those that it could not remove.
 // It also ends the Sessions that should have ended by themselves, because that may be the fault under test.
 func cleanUp(ctx context.Context, log *play.Log, o play.Options) (left []record.Leftover) {
@@ -25,14 +28,15 @@ func cleanUp(ctx context.Context, log *play.Log, o play.Options) (left []record.
 	made, version := leavings(log)
 	o.Linger = func(time.Duration) bool { return false }
 	completed := func(log *play.Log) bool {
-		_, failed := log.Failed()
-		return !failed && len(log.Waits) > 0 && ctx.Err() == nil
+		w, failed := log.Failed()
+		staysOpen := w.Step == len(log.Script)-1
+		return (!failed || staysOpen) && len(log.Waits) > 0 && ctx.Err() == nil
 	}
 
 	// The Sessions come first, because ending one may publish a retained will.
 	sessions := slices.Concat(made.IDs, made.Assigned)
 	for _, id := range sessions {
-		log := play.Play(ctx, visit(version, id, nil), o)
+		log := playAndAbort(ctx, visit(version, id, nil), o)
 		if slices.Contains(made.Stored, id) && (!completed(log) || sessionPresent(log)) {
 			left = append(left, record.Leftover{Kind: "session", Name: id})
 		}
@@ -49,8 +53,8 @@ func cleanUp(ctx context.Context, log *play.Log, o play.Options) (left []record.
 	}
 	id := append(sessions, "mc"+o.Run)[0]
 	remaining := made.Retained
-	if completed(play.Play(ctx, visit(version, id, deletions), o)) {
-		delivered := retainedTopics(play.Play(ctx, visit(version, id, subscriptions), o))
+	if completed(playAndAbort(ctx, visit(version, id, deletions), o)) {
+		delivered := retainedTopics(playAndAbort(ctx, visit(version, id, subscriptions), o))
 		remaining = slices.DeleteFunc(remaining, func(topic string) bool { return !delivered[topic] })
 	}
 	for _, topic := range remaining {
@@ -113,5 +117,7 @@ func visit(v wire.Version, id string, packets []wire.Packet) script.Script {
 	if len(packets) > 0 {
 		s = append(s, send(wire.Pingreq{}), expect(wire.PINGRESP))
 	}
-	return append(s, send(wire.Disconnect{}), script.Step{Op: script.Finish})
+	// The side that closes first keeps its port in TIME_WAIT, so the client leaves that to the broker.
+	closes := script.Step{Op: script.Expect, Want: &fields.Pattern{Type: fields.Close, Within: closeTime}}
+	return append(s, send(wire.Disconnect{}), closes)
 }

@@ -35,6 +35,9 @@ type Options struct {
 	// Linger keeps the connections open after the last step while it returns true. The Log of the play
 	// is still nil then.
 	Linger func(p *Played, since time.Duration) bool
+	// Abort resets the connections that are open at the end of the play, which frees their local ports at once.
+	// The broker may then miss the last packets, unless the script or Linger has waited for it.
+	Abort bool
 	// Restart stops or kills the broker and starts it again. It may be nil.
 	Restart func(ctx context.Context, kill bool) error
 	// Enhanced has the data for Authentication Methods, or is nil.
@@ -97,7 +100,11 @@ func (b Broker) Play(ctx context.Context, s script.Script, o Options) *Played {
 		options.Kill = func(ctx context.Context) error { return o.Restart(ctx, true) }
 	}
 	options.Linger = func(since time.Duration) bool { return limits.refusal == nil && o.Linger != nil && o.Linger(p, since) }
-	p.Log = play.Play(ctx, s, options)
+	if o.Abort {
+		p.Log = playAndAbort(ctx, s, options)
+	} else {
+		p.Log = play.Play(ctx, s, options)
+	}
 	p.Refusal = limits.refusal
 	p.Leftovers = cleanUp(ctx, p.Log, forCleanUp)
 	return p
