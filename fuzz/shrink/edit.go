@@ -1,6 +1,8 @@
 package shrink
 
 import (
+	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
@@ -35,6 +37,35 @@ func (e edit) overlaps(other edit) bool {
 		}
 	}
 	return false
+}
+
+// identity describes what an edit does to the actions of a script. It stays the same after edits of other steps.
+func (e edit) identity(s script.Script) string {
+	var text []byte
+	for _, at := range slices.Sorted(maps.Keys(e.changes)) {
+		if s[at].Op == script.Expect { // waits come and go with other edits
+			continue
+		}
+		for _, st := range append([]script.Step{s[at]}, e.changes[at](s[at])...) {
+			text = fmt.Appendf(text, "%d %d %d %x ", st.Line, st.Client, st.Op, st.Bytes)
+		}
+	}
+	return string(text)
+}
+
+// inRuns joins edits into runs, from a number of runs up to a greater one. Each time it halves the runs.
+// The edits must not change the same step in different ways.
+func inRuns(edits []edit, fewest, most int) (runs []edit) {
+	for parts := fewest; parts <= most && len(edits) >= 2*parts; parts *= 2 {
+		for some := range slices.Chunk(edits, (len(edits)+parts-1)/parts) {
+			run := edit{changes: map[int]change{}}
+			for _, e := range some {
+				maps.Copy(run.changes, e.changes)
+			}
+			runs = append(runs, run)
+		}
+	}
+	return runs
 }
 
 func edited(s script.Script, edits ...edit) (less script.Script) {

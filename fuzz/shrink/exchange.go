@@ -2,12 +2,9 @@ package shrink
 
 import (
 	"context"
-	"fmt"
-	"maps"
-	"math"
 	"slices"
-	"strings"
 	"sync"
+	"time"
 
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
 )
@@ -17,7 +14,7 @@ type Oracle struct {
 	// Shows plays a script. If that shows the fault, it returns the script without the waits that were
 	// not met. It is called concurrently.
 	Shows func(script.Script) (script.Script, bool)
-	// Reached, if set, is told each smallest script so far.
+	// Reached, if set, is told each smallest script so far, and ahead of time one that is likely to become it.
 	Reached func(script.Script)
 	// Keeps, if set, tells which steps must stay as they are.
 	Keeps func(script.Step) bool
@@ -35,158 +32,184 @@ type Change struct {
 	Script script.Script
 }
 
-// The bounds of Exchange. They count rounds and not time, so that a result does not depend on the load.
+// The bounds of Exchange. They are counts and not times, so that a result does not depend on the load.
 const (
 	mostRounds   = 8
-	mostSetbacks = 3    // rounds whose result did not show the fault again
-	mostEdits    = 64   // of one round
-	mostSteps    = 8000 // of the edited scripts of one round together
-	frugalPlays  = 30
+	mostSetbacks = 3 // rounds whose result did not show the fault again
+
+	// No round begins after so many plays, or after plays of so many steps.
+	mostPlays = 192
+	mostSteps = 16000
+
+	mostEdits      = 64   // of one round
+	mostRoundSteps = 8000 // of the edited scripts of one round together
+
+	// A round on a script with more steps than longScript repeats only a few edits that have failed before.
+	longScript  = 40
+	mostRepeats = 8
+
+	// setSizes is how many sets of edits are tried from each end of a list.
+	setSizes = 8
 )
 
-// Exchange reduces a script with waits, which shows a fault. Each round first plays every edit alone, and then
-// growing sets of the edits that kept the fault. It returns the script after each round, s first, and the
-// changes of the last script that made the fault disappear, the most telling first.
+// Exchange reduces a script with waits, which shows a fault. Each round plays the edits alone, and then together
+// those that kept the fault. Only if that loses the fault, it plays smaller sets of them. It returns the script after
+// each round, s first, and the changes of the last script that made the fault disappear, the most telling first.
 func Exchange(ctx context.Context, s script.Script, o Oracle) (stages []script.Script, needed []Change) {
 	if o.Frugal {
 		return frugally(ctx, s, o), nil
 	}
-	r := rounds{Oracle: o, results: map[string]script.Script{}}
+	r := rounds{Oracle: o, results: map[string]candidate{}, failed: map[string]bool{}}
 	stages = []script.Script{s}
-	for round, setbacks := 0, 0; round < mostRounds && setbacks < mostSetbacks && ctx.Err() == nil; round++ {
-		best := stages[len(stages)-1]
-		if o.Reached != nil {
-			o.Reached(best)
+	for round, setbacks := 0, 0; round < mostRounds && setbacks < mostSetbacks && r.hasPlaysLeft() && ctx.Err() == nil; round++ {
+		best := measured(stages[len(stages)-1])
+		r.reached(best)
+		trials, more := r.trials(best)
+		batch := candidatesOf(trials)
+		// A short wait may have shown the fault by chance. A second play costs no time beside others.
+		doubtful := len(stages) > 1 && slices.ContainsFunc(batch, r.isNew)
+		if doubtful {
+			delete(r.results, best.key)
+			batch = append(batch, best)
 		}
-		all := exchangeEdits(best, o)
-		all = all[:min(len(all), mostEdits, mostSteps/len(best))]
-		var alone []script.Script
-		for _, e := range all {
-			alone = append(alone, edited(best, e))
-		}
-		if len(stages) > 1 { // a short wait may have shown it by chance
-			delete(r.results, keyOf(best))
-			alone = append(alone, best)
-		}
-		shown := r.play(alone)
-		if len(stages) > 1 && shown[len(all)] == nil {
-			stages, setbacks = stages[:len(stages)-1], setbacks+1
+		shown := r.play(batch)
+		if doubtful && shown[len(trials)].Script == nil {
+			stages = stages[:len(stages)-1]
+			setbacks++
 			continue
 		}
 		var kept []edit
 		needed = nil
-		for i, e := range all {
-			if shown[i] != nil && weight(shown[i]) < weight(best) {
-				kept = append(kept, e)
-			} else if shown[i] == nil && e.words != "" {
-				needed = append(needed, Change{e.words, alone[i]})
+		for i, t := range trials {
+			helps := shown[i].Script != nil && shown[i].weight < best.weight
+			r.failed[t.identity] = !helps
+			if helps {
+				kept = append(kept, t.edit)
+			} else if shown[i].Script == nil && t.words != "" {
+				needed = append(needed, Change{t.words, t.Script})
 			}
 		}
-		if len(kept) == 0 {
+		if len(kept) > 0 {
+			smaller := slices.Concat(shown[:len(trials)], r.combine(best, kept))
+			stages = append(stages, lightest(smaller).Script)
+		} else if !more {
 			return stages, needed
 		}
-		smaller := slices.Concat(shown[:len(all)], r.play(growingSets(best, kept)))
-		stages = append(stages, lightest(smaller))
 	}
 	return stages, nil
 }
 
-// frugally tries one edit after the other, each time the one that would leave the least.
-func frugally(ctx context.Context, s script.Script, o Oracle) (stages []script.Script) {
-	stages = []script.Script{s}
-	tried := map[string]bool{} // by their difference, which stays the same after other edits
-	for range frugalPlays {
-		var untried []script.Script
-		for _, e := range exchangeEdits(s, o) {
-			if less := edited(s, e); len(less) > 0 && !tried[difference(s, less)] {
-				untried = append(untried, less)
+// rounds is the state of Exchange. It plays each candidate once.
+type rounds struct {
+	Oracle
+	// results has what the oracle has made of each candidate, by its key. The Script is nil if the fault did not show.
+	results map[string]candidate
+	// failed tells by the identity of an edit that it did not help.
+	failed       map[string]bool
+	plays, steps int
+}
+
+func (r *rounds) hasPlaysLeft() bool { return r.plays < mostPlays && r.steps < mostSteps }
+
+func (r *rounds) isNew(c candidate) bool {
+	_, played := r.results[c.key]
+	return !played && len(c.Script) > 0
+}
+
+func (r *rounds) reached(c candidate) {
+	if r.Reached != nil {
+		r.Reached(c.Script)
+	}
+}
+
+// trials returns the edits of one round, and tells whether a further round on the same script would have new ones.
+func (r *rounds) trials(c candidate) (list []trial, more bool) {
+	long := len(c.Script) > longScript
+	edits := exchangeEdits(c.Script, r.Oracle)
+	if long && len(r.failed) == 0 { // the small edits, which have words, are cheaper after the large ones
+		large := slices.DeleteFunc(slices.Clone(edits), func(e edit) bool { return e.words != "" })
+		if len(large) > 0 {
+			edits = large
+			more = true
+		}
+	}
+	repeats := 0
+	for _, e := range edits {
+		if long && r.failed[e.identity(c.Script)] {
+			if e.words == "" || repeats == mostRepeats { // an edit with words can still become a Change
+				continue
 			}
+			repeats++
 		}
-		next := lightest(untried)
-		if next == nil || weight(next) >= weight(s) || ctx.Err() != nil {
-			break
+		if len(list) == min(mostEdits, mostRoundSteps/len(c.Script)) {
+			return list, long && len(list) > repeats
 		}
-		tried[difference(s, next)] = true
-		if tidy, shows := o.Shows(next); shows {
-			s, stages = tidy, append(stages, tidy)
-		}
+		list = append(list, newTrial(c.Script, e))
 	}
-	return stages
+	return list, more
 }
 
-// difference returns the lines that only one of two scripts has.
-func difference(a, b script.Script) string {
-	surplus := map[string]int{}
-	for _, line := range a.Lines() {
-		surplus[line]++
+// combine plays a script with all of some edits, and with fewer of them if that loses the fault.
+func (r *rounds) combine(c candidate, kept []edit) []candidate {
+	if len(kept) == 1 {
+		return nil
 	}
-	for _, line := range b.Lines() {
-		surplus[line]--
+	together := measured(edited(c.Script, kept...))
+	if len(together.Script) == 0 {
+		return r.play(growingSets(c.Script, kept))
 	}
-	maps.DeleteFunc(surplus, func(_ string, n int) bool { return n == 0 })
-	return fmt.Sprint(surplus)
-}
-
-// lightest returns the script with the least weight among those that are not nil.
-func lightest(scripts []script.Script) (best script.Script) {
-	least := math.MaxInt
-	for _, s := range scripts {
-		if w := weight(s); s != nil && w < least {
-			best, least = s, w
-		}
+	// To save the time of a play, the next round begins now. For a quick script that is worth only a few plays in vain.
+	const fewEdits = 4
+	batch := []candidate{together}
+	slow := together.Duration() >= time.Second
+	if slow || len(exchangeEdits(together.Script, r.Oracle)) <= fewEdits {
+		r.reached(together)
+		next, _ := r.trials(together)
+		batch = append(batch, candidatesOf(next)...)
 	}
-	return best
+	if slow {
+		batch = append(batch, growingSets(c.Script, kept)...)
+	}
+	if shown := r.play(batch); shown[0].Script != nil {
+		return shown[:1]
+	}
+	return r.play(growingSets(c.Script, kept))
 }
 
 // growingSets applies ever more of some edits, from both ends of the list: one edit may rule out another.
-func growingSets(s script.Script, kept []edit) (sets []script.Script) {
-	for n := 2; n <= len(kept); n++ {
-		sets = append(sets, edited(s, kept[:n]...), edited(s, kept[len(kept)-n:]...))
+func growingSets(s script.Script, kept []edit) (sets []candidate) {
+	stride := (len(kept) + setSizes - 1) / setSizes
+	for n := len(kept) - 1; n >= 2; n -= stride {
+		sets = append(sets, measured(edited(s, kept[:n]...)), measured(edited(s, kept[len(kept)-n:]...)))
 	}
 	return sets
 }
 
-// weight is how much of a script a reader has to take in.
-func weight(s script.Script) (n int) {
-	const perStep = 40
-	for _, line := range s.Lines() {
-		n += perStep + len(line) + strings.Count(line, "qos=2")
-	}
-	return n
-}
-
-// rounds plays each candidate once.
-type rounds struct {
-	Oracle
-	results map[string]script.Script // by the text of a candidate; nil if it does not show the fault
-}
-
-// play plays candidates side by side, and returns for each what the oracle has made of it, or nil.
-func (r rounds) play(candidates []script.Script) []script.Script {
-	shown, texts := make([]script.Script, len(candidates)), make([]string, len(candidates))
+// play plays candidates side by side, and returns for each what the oracle has made of it.
+func (r *rounds) play(candidates []candidate) []candidate {
+	shown := make([]candidate, len(candidates))
 	var fresh []int
 	var all sync.WaitGroup
-	for i, s := range candidates {
-		texts[i] = keyOf(s)
-		if _, tried := r.results[texts[i]]; tried || len(s) == 0 {
+	for i, c := range candidates {
+		if !r.isNew(c) {
 			continue
 		}
-		r.results[texts[i]], fresh = nil, append(fresh, i)
+		r.results[c.key] = candidate{}
+		r.plays++
+		r.steps += len(c.Script)
+		fresh = append(fresh, i)
 		all.Go(func() {
-			if tidy, shows := r.Shows(s); shows {
-				shown[i] = tidy
+			if tidy, shows := r.Shows(c.Script); shows {
+				shown[i] = measured(tidy)
 			}
 		})
 	}
 	all.Wait()
 	for _, i := range fresh {
-		r.results[texts[i]] = shown[i]
+		r.results[candidates[i].key] = shown[i]
 	}
-	for i, text := range texts {
-		shown[i] = r.results[text]
+	for i, c := range candidates {
+		shown[i] = r.results[c.key]
 	}
 	return shown
 }
-
-// keyOf identifies a script. Script.Text would do that too, but its search for repeated lines is costly.
-func keyOf(s script.Script) string { return strings.Join(s.Lines(), "\n") }

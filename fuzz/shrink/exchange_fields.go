@@ -149,32 +149,49 @@ func (x exchange) shortenPayload(at int, payload fields.Field) edit {
 	return e
 }
 
-// lowerQoS lowers one QoS by one level, and repairs the acknowledgements.
+// lowerQoS lowers one QoS by one level.
 func (x exchange) lowerQoS() (edits []edit) {
 	for at, p := range x.packets {
 		for _, f := range p.fields {
-			if f.Name != "qos" && f.Name != "will-qos" || f.Value == "3" {
-				continue
+			if (f.Name == "qos" || f.Name == "will-qos") && f.Value != "3" {
+				edits = append(edits, x.lowered(at, f))
 			}
-			lower := fields.Field{Name: f.Name, Value: map[string]string{"2": "1", "1": "0"}[f.Value]}
-			e := x.rewriting(fmt.Sprintf("with %s in %s", inWords(lower), x.describe(at)), at, func(l fields.List) fields.List {
-				if l = replacing(f, lower)(l); p.kind == wire.PUBLISH && lower.Value == "0" {
-					return l.Without("id", "dup")
-				}
-				return l
-			})
-			if p.kind == wire.PUBLISH {
-				for _, place := range x.release(at) {
-					e.changes[place] = leaveOut
-				}
-				for _, place := range slices.Concat(x.answerTo(at), x.deliveries(at)) {
-					e.changes[place] = atQoS(lower.Value)
-				}
-			}
-			edits = append(edits, e)
 		}
 	}
 	return edits
+}
+
+// lowered returns the edit that lowers a QoS in the packet at a place by one level, and repairs the acknowledgements.
+func (x exchange) lowered(at int, qos fields.Field) edit {
+	isMessage := x.packets[at].kind == wire.PUBLISH
+	lower := fields.Field{Name: qos.Name, Value: map[string]string{"2": "1", "1": "0"}[qos.Value]}
+	e := x.rewriting(fmt.Sprintf("with %s in %s", inWords(lower), x.describe(at)), at, func(l fields.List) fields.List {
+		if l = replacing(qos, lower)(l); isMessage && lower.Value == "0" {
+			return l.Without("id", "dup")
+		}
+		return l
+	})
+	if isMessage {
+		for _, place := range x.release(at) {
+			e.changes[place] = leaveOut
+		}
+		for _, place := range slices.Concat(x.answerTo(at), x.deliveries(at)) {
+			e.changes[place] = atQoS(lower.Value)
+		}
+	}
+	return e
+}
+
+// lowerRuns sends all messages of QoS 2 at QoS 1, or halves or quarters of them.
+func (x exchange) lowerRuns() []edit {
+	atQoS2 := x.where(0, func(at int, _ script.Step) bool {
+		return x.packets[at].kind == wire.PUBLISH && x.packets[at].fields.Get("qos") == "2"
+	})
+	var edits []edit
+	for _, at := range atQoS2 {
+		edits = append(edits, x.lowered(at, fields.Field{Name: "qos", Value: "2"}))
+	}
+	return inRuns(edits, 1, 4)
 }
 
 // atQoS changes a step that sends or waits for an acknowledgement to fit a lower QoS.

@@ -50,7 +50,7 @@ func exchangeEdits(s script.Script, o Oracle) []edit {
 	if !o.Careful {
 		many := len(x.actions()) > manyActions
 		if many { // the bound on edits must not cut these off
-			all = slices.Concat(all, x.dropRuns(), x.narrowWindows(), x.acknowledgeAtOnce())
+			all = slices.Concat(all, x.dropRuns(), x.lowerRuns(), x.narrowWindows(), x.acknowledgeAtOnce())
 		}
 		all = slices.Concat(x.replaceEndings(), all, x.lowerPacketLimits(), x.simplifyFields(), x.lowerQoS(), x.dropActions())
 		if !many {
@@ -220,15 +220,16 @@ func (x exchange) messages() []int {
 	return x.where(0, func(at int, _ script.Step) bool { return x.packets[at].kind == wire.PUBLISH })
 }
 
-// dropRuns leaves out halves, quarters and eighths of the messages.
-func (x exchange) dropRuns() (edits []edit) {
-	messages := x.messages()
-	for parts := 2; parts <= 8 && len(messages) >= 2*parts; parts *= 2 {
-		for run := range slices.Chunk(messages, (len(messages)+parts-1)/parts) {
-			edits = append(edits, leavingOut("", x.withDependants(run...)...))
+// dropRuns leaves out halves, quarters and eighths of the messages, and halves and quarters of the acknowledgements.
+func (x exchange) dropRuns() []edit {
+	each := func(places []int) (edits []edit) {
+		for _, at := range places {
+			edits = append(edits, leavingOut("", x.withDependants(at)...))
 		}
+		return edits
 	}
-	return edits
+	acknowledgements := x.where(0, func(_ int, st script.Step) bool { return st.Op == script.Answer })
+	return slices.Concat(inRuns(each(x.messages()), 2, 8), inRuns(each(acknowledgements), 2, 4))
 }
 
 func (x exchange) dropActions() (edits []edit) {
