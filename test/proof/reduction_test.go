@@ -51,6 +51,16 @@ func TestAnUndetectedViolationMustClose(t *testing.T) {
 	}
 }
 
+// The check sends each of about a hundred packets on a connection of its own, which is too long for a script.
+func TestOneConnectionOfManyIsReducedByItself(t *testing.T) {
+	b := broker{defects: []string{"empty-last-filter-ignored"}, cleans: true}
+	f := onlyFailure(t, b, runner.Config{Select: []string{"v311/2.2.3/truncated-at-every-byte"}})
+	s := scriptOf(t, f)
+	if len(s.Clients()) != 1 || s.Packets() != 2 || playOn(t, s, b.defects, nil) != fails || playOn(t, s, nil, nil) != passes {
+		t.Errorf("the script is\n%s", f.Script)
+	}
+}
+
 func TestKnownQuickAndUnwantedReductionsAreSkipped(t *testing.T) {
 	const check = "v5/3.3.1/dup-first-delivery/qos1"
 	b := broker{defects: []string{"dup-forwarded"}, reduces: true}

@@ -18,18 +18,17 @@ import (
 // reduceAsserted reduces the exchange of a violation that only the check can see. Its oracle is an assertion
 // that the broker fails and the reference broker passes. Such a comparison also accepts behaviour that the
 // specification permits, so the marked packets stay and the edits are careful.
-func (j *job) reduceAsserted(source script.Script) (record.Reduction, error) {
+func (j *job) reduceAsserted() (record.Reduction, error) {
 	if len(j.references()) == 0 {
 		return record.Reduction{}, errNotJudged
 	}
-	j.quiet = max(j.quiet, min(j.waited, j.longestWait)) // the judge does not know what the reference brokers owe
-	source, found := j.withAssertion(source)
+	source, found := j.withAssertion(j.source)
 	if !found {
 		return record.Reduction{}, errNoAssertion
 	}
 	assertion := source[len(source)-1]
 	quick := func(s script.Script) (script.Script, bool) {
-		healthy := j.meanwhile(func() bool { return j.referencesPass(within(s, script.Never, j.briefWait()), true) })
+		healthy := j.meanwhile(func() bool { return j.referencesPass(j.forQuickReference(s), true) })
 		p := j.play(within(s, script.Must, j.briefWait()), replay.Options{})
 		return withoutBarriers(s), healthy() && j.showsAsserted(p)
 	}
@@ -64,8 +63,8 @@ func (j *job) showsAsserted(p *replay.Played) bool { return j.fair(p) && failsLa
 
 // withAssertion returns the script of the check's history, with an assertion for the marks of that history.
 func (j *job) withAssertion(source script.Script) (script.Script, bool) {
-	forms := j.portableForms(source)
-	best, references := j.mostPortable(forms, func(int) bool { return true })
+	forms := j.portableForms(source, j.quietOfCheck())
+	best, references := j.mostPortable(forms, j.quietOfCheck(), func(int) bool { return true })
 	if references == nil {
 		return nil, false
 	}
@@ -102,6 +101,12 @@ func acknowledgedBy(h wire.History, event wire.EventID) wire.EventID {
 
 // briefWait is how long a quick play waits at its assertion.
 func (j *job) briefWait() time.Duration { return 2*j.settle() + 4*j.o.Idle }
+
+// forQuickReference returns a script for a quick play on the reference brokers. An assertion has a time of its own if
+// they take more than a second to meet it.
+func (j *job) forQuickReference(s script.Script) script.Script {
+	return within(within(s, script.Never, j.briefWait()), script.Must, time.Second+j.briefWait())
+}
 
 // within returns a script whose assertion waits for some time, if it is of a kind and has no time of its own.
 func within(s script.Script, kind script.Op, d time.Duration) script.Script {

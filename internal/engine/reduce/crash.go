@@ -29,7 +29,7 @@ func (j *job) reduceCrash(source script.Script) (record.Reduction, error) {
 	stages, _ := j.shrink(first, shrink.Oracle{Shows: func(s script.Script) (script.Script, bool) { return try(j.ordered(s)) }})
 	s := j.ordered(stages[len(stages)-1])
 	if len(j.references()) > 0 {
-		s = without(s, unmet(j.onReferences(s)...))
+		s = without(s, unmet(j.onReferences(s, j.quiet())...))
 	}
 	final := slices.Concat(s, j.visitor(s[0].Version))
 	p, crashed := j.playFatal(final, 0)

@@ -3,6 +3,7 @@ package reduce
 import (
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/fuzz/script"
@@ -38,14 +39,25 @@ func (j *job) look(s script.Script, wanted goal, limit time.Duration) sighting {
 		return slices.ContainsFunc(p.Foreseen(patience, more), func(v judge.Violation) bool { return wanted(assess.Outcome(v)) })
 	}
 	o := replay.Options{Settle: j.settle()}
+	// The judge is costly. What it foresees for the longest wait can change only when something happens.
+	var brief time.Duration
+	var isDueLater func() bool
+	judgedSteps := -1
 	o.Linger = func(p *replay.Played, since time.Duration) bool {
-		brief := j.brief(p)
+		if steps := len(p.Trace.History().Steps); steps != judgedSteps {
+			judgedSteps = steps
+			brief = j.brief(p)
+			isDueLater = sync.OnceValue(func() bool { return foresees(p, j.longestWait) })
+		}
 		if quick {
 			patience = brief
 		}
 		lingered = since
 		hasTime := since < j.longestWait && (!quick || s.Duration()+since < limit)
-		return !foresees(p, 0) && (since < brief || hasTime && foresees(p, j.longestWait))
+		if since >= brief && !hasTime {
+			return false
+		}
+		return !foresees(p, 0) && (since < brief || isDueLater())
 	}
 	if quick {
 		o.Lenient = j.settle() + 4*j.o.Idle
@@ -62,13 +74,16 @@ func (j *job) look(s script.Script, wanted goal, limit time.Duration) sighting {
 }
 
 // throttled returns options for one play, whose Linger is asked only now and then. The judge is too slow to
-// read the histories of all plays all the time.
+// read the histories of all plays all the time. The play ends at once when no connection is left.
 func (j *job) throttled(o replay.Options) replay.Options {
 	goesOn, next := o.Linger, j.settle()
 	if goesOn == nil {
 		return o
 	}
 	o.Linger = func(p *replay.Played, since time.Duration) bool {
+		if allEnded(p.Trace.History()) {
+			return false
+		}
 		if since < next {
 			return true
 		}
@@ -76,6 +91,16 @@ func (j *job) throttled(o replay.Options) replay.Options {
 		return goesOn(p, since)
 	}
 	return o
+}
+
+func allEnded(h wire.History) bool {
+	ended := 0
+	for _, s := range h.Steps {
+		if s.Kind == wire.StepEnded || s.Kind == wire.StepCut {
+			ended++
+		}
+	}
+	return ended == len(h.Conns)
 }
 
 // settle is the time that the broker has to store a message, as in the paced play of a scenario.
@@ -139,8 +164,9 @@ func without(s script.Script, places []int) (rest script.Script) {
 	return rest
 }
 
-// firstSighting replays the check's own exchange. It tells whether the judge sees the check's violation in it.
-func (j *job) firstSighting(source script.Script) (sighting, bool) {
+// firstSighting replays the job's exchange. It tells whether the judge sees the check's violation in it.
+// Only the last exchange of an attempt is played again in case the fault is a race.
+func (j *job) firstSighting(last bool) (sighting, bool) {
 	look := func(s script.Script) (sighting, bool) {
 		seen := j.look(s, j.mayBeOwn, j.longestWait+s.Duration())
 		i := slices.IndexFunc(seen.all, func(v record.Outcome) bool { return j.isOwn(seen.Played, v) })
@@ -150,11 +176,14 @@ func (j *job) firstSighting(source script.Script) (sighting, bool) {
 		}
 		return seen, seen.shows
 	}
-	forms := j.variants(source)
+	if j.outcome.Symptom == "" && !j.byJudge() && j.isSlow(j.source) { // an assertion is likely to be needed
+		j.prefetch(j.source, j.quietOfCheck())
+	}
+	forms := j.variants(j.source)
 	first, shows := firstShowing(j, j.withShortPauses(forms), look)
 	// The judge demands nothing after an invalid packet, so only a scenario itself sees that one was accepted.
 	judgeHasSeenIt := j.outcome.Symptom != "" || j.byJudge() && first.Played != nil && invalidClients(first.Played) == 0
-	if shows || !judgeHasSeenIt {
+	if shows || !judgeHasSeenIt || !last {
 		return first, shows
 	}
 	return firstThatShows(inEachPhase(j, j.ordered(forms[0]), func(s script.Script) sighting {
@@ -187,14 +216,19 @@ func (j *job) reduceJudged(first sighting) (record.Reduction, error) {
 		}
 		return seen
 	}
-	stages, needed := j.shrink(first.tidy(), shrink.Oracle{
+	start := first.tidy()
+	stages, needed := j.shrink(start, shrink.Oracle{
 		Shows: func(s script.Script) (script.Script, bool) {
 			if seen := look(s); seen.shows {
 				return seen.tidy(), true
 			}
 			return nil, false
 		},
-		Reached: j.prefetch,
+		Reached: func(s script.Script) {
+			if j.isSlow(s) || !sameScript(s, start) { // the first script is seldom the last
+				j.prefetch(j.ordered(s), j.quiet())
+			}
+		},
 		// With automatic acknowledgements, no assertion could count the messages in flight.
 		Keeps: func(st script.Step) bool { return st.Op == script.Hold && first.violation.Statement == receiveMaximum },
 	})
@@ -203,7 +237,10 @@ func (j *job) reduceJudged(first sighting) (record.Reduction, error) {
 			continue // two stages that were wrong make the others doubtful too
 		}
 		seen, played := plays.get(s)
-		if !played || !seen.shows {
+		if !played {
+			seen = look(s)
+		}
+		if !seen.shows {
 			seen, _ = firstThatShows(inEachPhase(j, s, look))
 		}
 		red, assertion, confirmed := j.confirm(withoutLateWaits(seen, look), same, look)

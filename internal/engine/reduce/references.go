@@ -56,18 +56,23 @@ func (r *Reducer) startReferences() (brokers []replay.Broker) {
 	return brokers
 }
 
-// prefetch begins to play a script on the reference brokers, in case it is the last of its reduction.
-func (j *job) prefetch(s script.Script) {
-	s = j.ordered(s)
+// quiet is how long the reference brokers get for a packet that the judge does not foresee.
+func (j *job) quiet() time.Duration { return 2 * j.settle() }
+
+// quietOfCheck is quiet for a violation that only the check can see. The judge does not know what is due then.
+func (j *job) quietOfCheck() time.Duration { return max(j.quiet(), j.waited) }
+
+// prefetch begins to play a script on the reference brokers, in case the reduction needs that later.
+func (j *job) prefetch(s script.Script, quiet time.Duration) {
 	if !j.alone {
-		j.background.Go(func() { j.survive(func() { j.onReferences(s) }) })
+		j.background.Go(func() { j.survive(func() { j.onReferences(s, quiet) }) })
 	}
 }
 
 // onReferences plays a script leniently on each reference broker, until it owes no more packets.
-func (j *job) onReferences(s script.Script) []*replay.Played {
+func (j *job) onReferences(s script.Script, quiet time.Duration) []*replay.Played {
 	// Without a timer, these brokers send at once all that they are going to send.
-	quiet, most := j.quiet, j.quiet
+	most := quiet
 	if j.longestTimer(s) > 0 { // the judge does not foresee all that a timer brings
 		quiet, most = max(quiet, neverWait+j.settle()), j.longestWait
 	}
@@ -85,6 +90,7 @@ func (j *job) playOn(references []replay.Broker, s script.Script, o replay.Optio
 		j.referencesTurn.Lock()
 		defer j.referencesTurn.Unlock()
 	}
+	o.Abort = true
 	return inParallel(j, references, func(b replay.Broker) *replay.Played { return b.Play(j.ctx, s, j.throttled(o)) })
 }
 
@@ -102,8 +108,8 @@ func unmet(plays ...*replay.Played) (places []int) {
 
 // portableForms returns a script, and the forms of it that rely less on what the broker under test does. Its
 // waits come from that broker, so a conforming broker may not meet them.
-func (j *job) portableForms(s script.Script) []script.Script {
-	void := unmet(j.onReferences(s)...)
+func (j *job) portableForms(s script.Script, quiet time.Duration) []script.Script {
+	void := unmet(j.onReferences(s, quiet)...)
 	if len(void) == 0 {
 		return []script.Script{s}
 	}
@@ -122,9 +128,10 @@ func (j *job) portableForms(s script.Script) []script.Script {
 
 // mostPortable returns the index of the form whose waits the reference brokers meet best, and their packets.
 // The first reference broker has to meet all. fits tells which forms may be chosen.
-func (j *job) mostPortable(forms []script.Script, fits func(i int) bool) (best int, references []observed) {
+func (j *job) mostPortable(forms []script.Script, quiet time.Duration, fits func(i int) bool) (best int, references []observed) {
+	play := func(s script.Script) []*replay.Played { return j.onReferences(s, quiet) }
 	least := 0
-	for i, plays := range inParallel(j, forms, j.onReferences) {
+	for i, plays := range inParallel(j, forms, play) {
 		if len(plays) == 0 || !j.complete(plays[0]) || !fits(i) || references != nil && len(unmet(plays...)) >= least {
 			continue
 		}
@@ -143,12 +150,13 @@ func (j *job) complete(p *replay.Played) bool { return j.fair(p) && len(unmet(p)
 
 // portable returns the most portable form of a script that still shows the fault.
 func (j *job) portable(seen sighting, look func(script.Script) sighting) (sighting, []observed) {
-	forms := j.portableForms(seen.Script)
+	forms := j.portableForms(seen.Script, j.quiet())
 	for _, s := range forms {
-		j.prefetch(s)
+		j.prefetch(s, j.quiet())
 	}
 	sightings := append([]sighting{seen}, inParallel(j, forms[1:], look)...)
-	best, references := j.mostPortable(forms, func(i int) bool { return sightings[i].shows && j.complete(sightings[i].Played) })
+	fits := func(i int) bool { return sightings[i].shows && j.complete(sightings[i].Played) }
+	best, references := j.mostPortable(forms, j.quiet(), fits)
 	return sightings[best], references
 }
 

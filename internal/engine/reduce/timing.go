@@ -14,6 +14,9 @@ import (
 // second is the length of a second of the protocol.
 func (j *job) second() time.Duration { return cmp.Or(j.broker.Target.Second, time.Second) }
 
+// isSlow tells whether a play of a script takes so long that it is worth beginning others in advance.
+func (j *job) isSlow(s script.Script) bool { return s.Duration() >= j.second() }
+
 // timerFields set a timer of the broker, in seconds.
 var timerFields = []string{
 	"keep-alive", "session-expiry-interval", "will-delay-interval", "message-expiry-interval", "will-message-expiry-interval",
@@ -118,8 +121,12 @@ func inEachPhase[T any](j *job, s script.Script, play func(script.Script) T) []T
 	if j.alone { // the plays take turns
 		phases = phases[:3]
 	}
+	spread := j.second()
+	if j.outcome.Identity.Act == record.Accepts && j.longestTimer(s) == 0 { // no clock decides whether a packet is valid
+		spread /= 10
+	}
 	return inParallel(j, phases, func(nth time.Duration) T {
-		time.Sleep(nth * j.second() / time.Duration(len(phases)))
+		time.Sleep(nth * spread / time.Duration(len(phases)))
 		if int(nth) == len(phases)-1 {
 			return play(withGaps(s, j.second()/100))
 		}
