@@ -35,7 +35,7 @@ type Change struct {
 // The bounds of Exchange. They are counts and not times, so that a result does not depend on the load.
 const (
 	mostRounds   = 8
-	mostSetbacks = 3 // rounds whose result did not show the fault again
+	mostSetbacks = 2 // rounds whose result did not show the fault again
 
 	// No round begins after so many plays, or after plays of so many steps.
 	mostPlays = 192
@@ -73,7 +73,8 @@ func Exchange(ctx context.Context, s script.Script, o Oracle) (stages []script.S
 			batch = append(batch, best)
 		}
 		shown := r.play(batch)
-		if doubtful && shown[len(trials)].Script == nil {
+		if doubtful && shown[len(trials)].Script == nil && !r.showsAgain(best) {
+			r.discard(best)
 			stages = stages[:len(stages)-1]
 			setbacks++
 			continue
@@ -114,6 +115,21 @@ func (r *rounds) hasPlaysLeft() bool { return r.plays < mostPlays && r.steps < m
 func (r *rounds) isNew(c candidate) bool {
 	_, played := r.results[c.key]
 	return !played && len(c.Script) > 0
+}
+
+// showsAgain gives a script that has not shown the fault one more play, because the fault may be a race.
+func (r *rounds) showsAgain(c candidate) bool {
+	delete(r.results, c.key)
+	return r.play([]candidate{c})[0].Script != nil
+}
+
+// discard forgets that some candidates have shown the fault, because the script that the oracle made of them has not.
+func (r *rounds) discard(tidy candidate) {
+	for key, result := range r.results {
+		if result.key == tidy.key {
+			r.results[key] = candidate{}
+		}
+	}
 }
 
 func (r *rounds) reached(c candidate) {
