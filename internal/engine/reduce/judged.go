@@ -232,10 +232,7 @@ func (j *job) reduceJudged(first sighting) (record.Reduction, error) {
 		// With automatic acknowledgements, no assertion could count the messages in flight.
 		Keeps: func(st script.Step) bool { return st.Op == script.Hold && first.violation.Statement == receiveMaximum },
 	})
-	for i, s := range slices.Backward(stages) {
-		if i < len(stages)-2 && i > 0 {
-			continue // two stages that were wrong make the others doubtful too
-		}
+	for i, s := range j.finalists(stages) {
 		seen, played := plays.get(s)
 		if !played {
 			seen = look(s)
@@ -247,12 +244,32 @@ func (j *job) reduceJudged(first sighting) (record.Reduction, error) {
 		if !confirmed {
 			continue
 		}
-		if assertion != nil && i == len(stages)-1 {
+		if assertion != nil && i == 0 {
 			red.Control = control(*assertion, needed, &plays)
 		}
 		return red, nil
 	}
 	return record.Reduction{}, errNoRecurrence
+}
+
+// finalists returns the scripts to confirm in turn, the result of the last stage first.
+func (j *job) finalists(stages []script.Script) []script.Script {
+	last := len(stages) - 1
+	list := []script.Script{stages[last]}
+	// A quick play gives the broker little time to store a message or publish a will. With the whole timeout, the judge
+	// may need a longer pause before the connection that looks for the message.
+	if j.outcome.Identity.Act == record.Omits {
+		list = append(list, withPauseBeforeLastConnection(stages[last], 2*(j.broker.Target.Timeout+j.settle())))
+	}
+	// Two stages that were wrong make the others doubtful too.
+	list = append(list, stages[max(0, last-1)], stages[0])
+	var distinct []script.Script
+	for _, s := range list {
+		if !slices.ContainsFunc(distinct, func(earlier script.Script) bool { return sameScript(s, earlier) }) {
+			distinct = append(distinct, s)
+		}
+	}
+	return distinct
 }
 
 // withoutLateWaits returns a play without the waits that were met only after the script had gone on, if that still

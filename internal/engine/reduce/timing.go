@@ -134,6 +134,25 @@ func inEachPhase[T any](j *job, s script.Script, play func(script.Script) T) []T
 	})
 }
 
+// withPauseBeforeLastConnection has a script pause for at least some time before its last connection, if a message or
+// a will has been sent by then.
+func withPauseBeforeLastConnection(s script.Script, pause time.Duration) script.Script {
+	last := len(s) - 1
+	for last > 0 && s[last].Op != script.Open {
+		last--
+	}
+	from := last
+	for from > 0 && s[from-1].Op == script.Pause {
+		from--
+	}
+	sent := sentFields(s[:from])
+	hasMessage := sent.Has("topic") || sent.Has("will-topic")
+	if !hasMessage || s[from:last].Duration() >= pause || pause > longestPause {
+		return s
+	}
+	return slices.Concat(s[:from], script.Script{{Op: script.Pause, Pause: pause}}, s[last:])
+}
+
 // withGaps puts a pause between the packets that a script sends back to back.
 func withGaps(s script.Script, gap time.Duration) (slow script.Script) {
 	for at, st := range s {
