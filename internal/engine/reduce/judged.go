@@ -200,6 +200,9 @@ func firstThatShows(plays []sighting) (sighting, bool) {
 // receiveMaximum is the statement on the number of messages in flight.
 const receiveMaximum = "v5/MQTT-3.3.4-9"
 
+// longestKept is the number of steps up to which a job keeps each play until it ends.
+const longestKept = 40
+
 // reduceJudged reduces an exchange with the judge as the oracle. The statement and the identity stay those of
 // the first replay, and no client may become invalid.
 func (j *job) reduceJudged(first sighting) (record.Reduction, error) {
@@ -211,7 +214,9 @@ func (j *job) reduceJudged(first sighting) (record.Reduction, error) {
 	look := func(s script.Script) sighting {
 		seen := j.look(j.ordered(s), same, first.took+j.second())
 		seen.shows = seen.shows && invalidClients(seen.Played) <= invalid
-		if earlier, _ := plays.get(s); !earlier.shows {
+		// The plays of long scripts would take most of the memory. One that shows the fault can be repeated if need be.
+		mayBeControl := !seen.shows && j.outcome.Identity.Act == record.Omits
+		if earlier, _ := plays.get(s); !earlier.shows && (len(s) <= longestKept || mayBeControl) {
 			plays.put(s, seen)
 		}
 		return seen
