@@ -19,8 +19,10 @@ func focused(h wire.History, marks []wire.Mark) (parts []wire.History) {
 		return nil
 	}
 	related := withRelated(h, marked)
-	// The marked connections often need another one. A few surplus connections cost less than a play in vain.
-	if 2*len(marked) <= len(related) {
+	// The marked connections often need another one, and a play in vain lasts as long as the timers of the check.
+	// Shrinking removes a few surplus connections at no further cost.
+	const few = 2
+	if surplus := len(related) - len(marked); surplus > few && surplus >= len(marked) {
 		parts = append(parts, restricted(h, marked))
 	}
 	if len(related) < len(h.Conns) {

@@ -16,7 +16,7 @@ import (
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
-// In this script, "again" resumes the Session of "sub" and receives a message of "pub".
+// In this script, "again" resumes the Session of "sub" and receives a message of "pub", as "late" does.
 const crowd = `idle > CONNECT
 idle < CONNACK
 sub > CONNECT client-id=one session-expiry-interval=99
@@ -27,6 +27,9 @@ other > CONNECT
 other > SUBSCRIBE filter=b
 other > PUBLISH topic=b payload=noise
 other < PUBLISH
+late > CONNECT
+late > SUBSCRIBE filter=a/1
+late < SUBACK
 pub > CONNECT
 pub > PUBLISH topic=a/1 qos=1 payload=m
 pub < PUBACK
@@ -64,10 +67,10 @@ func TestMarkedConnectionsComeFirstAndRelatedOnesSecond(t *testing.T) {
 	}{
 		{nil, nil},
 		{[]wire.Mark{missingAt("idle")}, []string{"idle"}},
-		{[]wire.Mark{missingAt("again")}, []string{"again", "sub pub again"}},
-		{[]wire.Mark{firstPacketOf("pub")}, []string{"pub", "sub pub again"}},
-		{[]wire.Mark{firstPacketOf("pub"), missingAt("again")}, []string{"sub pub again"}},
-		{[]wire.Mark{firstPacketOf("idle"), firstPacketOf("other"), firstPacketOf("pub")}, nil},
+		{[]wire.Mark{missingAt("again")}, []string{"again", "sub late pub again"}},
+		{[]wire.Mark{firstPacketOf("pub")}, []string{"pub", "sub late pub again"}},
+		{[]wire.Mark{firstPacketOf("pub"), missingAt("again")}, []string{"sub late pub again"}},
+		{[]wire.Mark{firstPacketOf("idle"), firstPacketOf("other"), firstPacketOf("pub"), missingAt("late")}, nil},
 	} {
 		var got []string
 		for _, part := range focused(h, c.marks) {
