@@ -33,6 +33,9 @@ func (r Result) headline() headline {
 	if _, refused := r.offered(); refused != "" && !r.neverConnected() {
 		clauses = append(clauses, "it does not offer "+refused)
 	}
+	if r.isQuick() && r.Summary.Checks > 0 {
+		clauses = append(clauses, "this was a quick run, so a statement that passed may still fail a default run")
+	}
 	if r.Run.Partial {
 		clauses = append(clauses, "the run ended early ("+r.whyPartial()+")")
 	}
@@ -57,6 +60,8 @@ func (r Result) headline() headline {
 	h.Detail, h.Rest = strings.Join(clauses, "; ")+".", r.coverage()
 	return h
 }
+
+func (r Result) isQuick() bool { return r.Run.Depth == "quick" }
 
 // outcomeInWords returns the headline with the first clause of its Detail.
 func (r Result) outcomeInWords() headline {
