@@ -103,6 +103,7 @@ func (r *Result) compareWith(file string, list []Known) {
 		r.compareExactly(s, exact[s.ID], tested)
 	}
 	r.acceptLaterChecks(list)
+	r.acceptAddedToQuick()
 	if !r.subject().IsClient() { // each cause of a client is a fault of its own
 		r.acceptReattributed(list)
 		r.acceptConsequences()
@@ -208,7 +209,8 @@ func (r *Result) compareChecks(s Statement, lines []Known, whole bool) {
 func (r *Result) acceptRelated() {
 	checks, violations := r.failedChecks()
 	for _, members := range findings.Related(violations) {
-		acceptScenarios(pick(checks, members))
+		isAdded := func(m failedCheck) bool { return r.addedToQuick(*m.check) }
+		acceptScenarios(slices.DeleteFunc(pick(checks, members), isAdded))
 	}
 }
 
