@@ -61,7 +61,7 @@ func (a *app) runCommand() *cobra.Command {
 	f.setup.add(flags)
 	flags.StringSliceVarP(&f.Versions, "protocol-version", "V", nil, "`VERSIONS` to check: 3.1.1, 5 (default: both)")
 	flags.StringArrayVar(&f.Skip, "skip", nil, "skip the checks that `SELECTOR` matches (can be repeated)")
-	flags.StringVar((*string)(&f.Depth), "depth", string(probe.DepthDefault), "`DEPTH` of the run: quick skips checks that wait, deep adds more scenarios and --slow")
+	flags.StringVar((*string)(&f.Depth), "depth", string(probe.DepthDefault), "`DEPTH` of the run: quick skips most scenarios and timers, deep adds more scenarios and --slow")
 	flags.DurationVar(&f.MaxTime, "max-time", 0, "end the run after `D` (default: 10m; 90m with --slow, 12h with a limit on connections)")
 	flags.BoolVar(&f.FailFast, "fail-fast", false, "end the run at the first failure that the baseline does not accept")
 	flags.BoolVar(&f.NoReduce, "no-reduce", false, "do not reduce the exchange of each new failure on the broker")

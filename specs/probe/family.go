@@ -10,7 +10,7 @@ type Depth string
 
 // The depths of a run. The zero value stands for DepthDefault.
 const (
-	DepthQuick   Depth = "quick"   // no check that waits, and the simplest scenarios
+	DepthQuick   Depth = "quick"   // few checks that wait for a timer, and the simplest scenarios
 	DepthDefault Depth = "default" // journeys in all pairs, sequences of up to four steps
 	DepthDeep    Depth = "deep"    // all triples, longer sequences, endurance
 )

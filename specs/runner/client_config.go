@@ -74,6 +74,7 @@ func newClientPlan(c ClientConfig) (clientPlan, error) {
 		Depth: cmp.Or(c.Depth, probe.DepthDefault), Baseline: c.Baseline, MaxTime: c.MaxTime, Procs: c.Procs, Timeout: cmp.Or(c.Timeout, probe.DefaultTimeout),
 		Reports: c.Reports, Origin: c.Origin,
 	}}}
+	p.selection.OfClient = true
 	network.Set(&p.target, network.Of(&c))
 	p.client = testserver.Target{
 		Command: c.Start, Transport: listener.Transport(strings.ToLower(cmp.Or(c.Transport, string(listener.TCP)))),

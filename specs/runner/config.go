@@ -90,8 +90,8 @@ type Config struct {
 	Select []string
 	// Skip leaves out what its selectors name.
 	Skip []string
-	// Depth is how much of the suite runs: probe.DepthQuick leaves out what waits, and
-	// probe.DepthDeep adds more scenarios and what Slow adds.
+	// Depth is how much of the suite runs: probe.DepthQuick leaves out most scenarios and most
+	// checks that wait for a timer, and probe.DepthDeep adds more scenarios and what Slow adds.
 	Depth probe.Depth
 	// Slow adds the checks that wait longer than three seconds.
 	Slow bool

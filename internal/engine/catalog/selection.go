@@ -18,6 +18,7 @@ type Selection struct {
 	Skip     []target.Selector
 	Depth    probe.Depth
 	Slow     bool
+	OfClient bool // the checks are those of a client
 }
 
 // Checks returns the selected checks, or the reason why there are none. A statement
@@ -58,26 +59,6 @@ func (s Selection) Checks(all []scheduler.Check) ([]scheduler.Check, error) {
 		}
 	}
 	return checks, nil
-}
-
-// notQuick returns a test for what a quick run leaves out, unless it is selected by id:
-// checks that wait, for time or for their turn, and all but the first variant of a check
-// for each statement.
-func (s Selection) notQuick(want Set) func(scheduler.Check) bool {
-	taken := map[[2]string]bool{}
-	return func(c scheduler.Check) bool {
-		switch {
-		case s.Depth != probe.DepthQuick || want.names(c):
-			return false
-		case c.Timing || c.Patient || c.Disruptive:
-			return true
-		}
-		levels := strings.Split(c.ID, "/")
-		check := [2]string{strings.Join(levels[:min(3, len(levels))], "/"), c.Keys[0]}
-		again := taken[check]
-		taken[check] = true
-		return again
-	}
 }
 
 // scenarios returns a check for each scenario of the set.

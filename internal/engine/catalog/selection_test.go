@@ -44,8 +44,7 @@ func TestDepthsFamiliesAndScenariosAreSelected(t *testing.T) {
 		depth      probe.Depth
 		want       string
 	}{
-		{"", "", probe.DepthQuick, "v5/3.3.1/dup/qos1 v5/journey/live"},
-		{"v5/4.5/expires", "", probe.DepthQuick, "v5/4.5/expires"},
+		{"", "", probe.DepthQuick, "v5/3.3.1/dup/qos1 v5/3.3.1/dup/qos2 v5/4.5/expires v5/journey/live"},
 		{lost, "", probe.DepthDefault, "v5/4.5/expires v5/journey/live"},
 		{lost, "v5/journey", probe.DepthDeep, "v5/4.5/expires v5/endurance/flows"},
 		{"v5/endurance", "", probe.DepthDefault, "no check matches without --depth deep"},

@@ -67,6 +67,9 @@ func grid[P any](defaults P, choices []choice[P], run func(*play, P)) (g generat
 	return g, clash
 }
 
+// fewChoices is the size of a grid whose pairs fit into about two dozen scenarios. A quick run plays those too.
+const fewChoices = 16
+
 // covering generates the plain scenario, each choice alone, and rows of up to width choices
 // that together have every pair of choices, or at probe.DepthDeep every triple. A narrow row
 // leaves the judge more to be sure of than one that changes every factor.
@@ -85,6 +88,9 @@ func covering[P any](width int, defaults P, choices []choice[P], run func(*play,
 			list = append(list, cover(usable, clash, masks, 3, width+2)...)
 		}
 		return list
+	}
+	if len(choices) <= fewChoices {
+		g.moreForQuick = func(usable []int) []scenario { return cover(usable, clash, masks, 2, width) }
 	}
 	return g
 }

@@ -26,7 +26,7 @@ func sweeps() []*Family {
 		}, {
 			ID: "sweep/peers", Name: "Clients are served although other clients are frozen or absent",
 			Statements: []string{"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"},
-			generator:  table(echoOne, append(frozenPeers(), absentPeers()...)),
+			generator:  table(echoOne, append(frozenPeers(), allQuick(absentPeers())...)),
 		}, {
 			ID: "sweep/matching", Name: "A Topic Filter matches the right Topic Names",
 			Statements: []string{"v311/MQTT-3.3.2-3", "v5/MQTT-3.3.2-3"},
@@ -47,6 +47,8 @@ type row struct {
 	token
 	// group is shared by rows that differ only in a value. probe.DepthQuick has the first of each.
 	group string
+	// quick tells that a quick run has the row even if it is not the first of its group.
+	quick bool
 	deep  bool
 	// subject is the statement that the row is about, if the judge cannot tell.
 	subject keys
@@ -79,6 +81,15 @@ func (r row) about(subject keys) row {
 func (r row) deepIf(deep bool) row {
 	r.deep = deep
 	return r
+}
+
+// allQuick puts rows into a quick run. It is for rows that differ in what the clients do, and so reach different
+// code of a broker.
+func allQuick(rows []row) []row {
+	for i := range rows {
+		rows[i].quick = true
+	}
+	return rows
 }
 
 // keys are a statement in each version that has it, without the prefix of the version.
@@ -127,6 +138,20 @@ func table(control func(*play), rows []row) generator {
 			if r := rows[t]; depth == probe.DepthDeep || !r.deep && (depth != probe.DepthQuick || !seen[r.group]) {
 				list, seen[r.group] = append(list, scenario{t}), true
 			}
+		}
+		return list
+	}
+	g.moreForQuick = func(usable []int) (list []scenario) {
+		seen := map[string]bool{}
+		for _, t := range usable {
+			r := rows[t]
+			if r.deep {
+				continue
+			}
+			if r.quick && seen[r.group] {
+				list = append(list, scenario{t})
+			}
+			seen[r.group] = true
 		}
 		return list
 	}

@@ -42,6 +42,7 @@ func invalidStrings() (list []breach) {
 				}
 				everywhere := f.id == "topic-name" || f.main && i < 2
 				b.deep = !everywhere && (j != i%2 || !f.main && i >= commonClasses)
+				b.quick = f.main && i < commonClasses && j == i%2
 				list = append(list, b)
 			}
 		}

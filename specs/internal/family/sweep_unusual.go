@@ -14,7 +14,8 @@ import (
 
 func unusualInput() []row {
 	return slices.Concat(unusualStrings(), userProperties(), legalCodes(), packetIdentifiers(), filterCounts(),
-		lengths(), smallPackets(), segments(), similarClients(), cycles(), largeNumbers(), crowds(), pipelining(), crossings(),
+		lengths(), smallPackets(), segments(), similarClients(), allQuick(cycles()), largeNumbers(), crowds(),
+		allQuick(pipelining()), allQuick(crossings()),
 		fieldStarts(), wideTexts(), ackForms(), fullQueues())
 }
 
