@@ -1,6 +1,12 @@
 package wire
 
-import "encoding/binary"
+import (
+	"encoding/binary"
+	"slices"
+)
+
+// usualBody is room on the stack for the body of most packets, in bytes.
+const usualBody = 128
 
 // AppendVarint appends n as a Variable Byte Integer [section 1.5.5 of MQTT 5.0].
 func AppendVarint(dst []byte, n int) []byte {
@@ -23,6 +29,7 @@ func AppendString[T ~string | ~[]byte](dst []byte, s T) []byte {
 
 // appendFrame appends the fixed header and the body.
 func appendFrame(dst []byte, t Type, flags byte, body []byte) []byte {
+	dst = slices.Grow(dst, 1+varintSize(len(body))+len(body))
 	dst = append(dst, byte(t)<<4|flags&0x0f)
 	dst = AppendVarint(dst, len(body))
 	return append(dst, body...)
@@ -43,7 +50,7 @@ func (p Connect) Append(dst []byte, v Version) []byte {
 	if level == 0 {
 		level = byte(v)
 	}
-	body := AppendString(nil, name)
+	body := AppendString(make([]byte, 0, usualBody), name)
 	body = append(body, level, p.flags())
 	body = binary.BigEndian.AppendUint16(body, p.KeepAlive)
 	if v == V5 {
@@ -96,7 +103,7 @@ func (p Connack) Append(dst []byte, v Version) []byte {
 
 // Append appends the packet.
 func (p Publish) Append(dst []byte, v Version) []byte {
-	body := AppendString(nil, p.Topic)
+	body := AppendString(make([]byte, 0, usualBody), p.Topic)
 	if p.QoS > 0 {
 		body = binary.BigEndian.AppendUint16(body, p.ID)
 	}
@@ -109,7 +116,7 @@ func (p Publish) Append(dst []byte, v Version) []byte {
 
 // Append appends the packet.
 func (p Ack) Append(dst []byte, v Version) []byte {
-	body := binary.BigEndian.AppendUint16(nil, p.ID)
+	body := binary.BigEndian.AppendUint16(make([]byte, 0, usualBody), p.ID)
 	if v == V5 && (p.Code != 0 || p.Properties != nil) {
 		body = append(body, p.Code)
 		if p.Properties != nil {
@@ -130,7 +137,7 @@ func fixedFlags(t Type) byte {
 
 // Append appends the packet.
 func (p Subscribe) Append(dst []byte, v Version) []byte {
-	body := binary.BigEndian.AppendUint16(nil, p.ID)
+	body := binary.BigEndian.AppendUint16(make([]byte, 0, usualBody), p.ID)
 	if v == V5 {
 		body = p.Properties.append(body)
 	}
@@ -148,7 +155,7 @@ func (s Subscription) options() byte {
 
 // Append appends the packet.
 func (p Suback) Append(dst []byte, v Version) []byte {
-	body := binary.BigEndian.AppendUint16(nil, p.ID)
+	body := binary.BigEndian.AppendUint16(make([]byte, 0, usualBody), p.ID)
 	if v == V5 {
 		body = p.Properties.append(body)
 	}
@@ -157,7 +164,7 @@ func (p Suback) Append(dst []byte, v Version) []byte {
 
 // Append appends the packet.
 func (p Unsubscribe) Append(dst []byte, v Version) []byte {
-	body := binary.BigEndian.AppendUint16(nil, p.ID)
+	body := binary.BigEndian.AppendUint16(make([]byte, 0, usualBody), p.ID)
 	if v == V5 {
 		body = p.Properties.append(body)
 	}
@@ -169,7 +176,7 @@ func (p Unsubscribe) Append(dst []byte, v Version) []byte {
 
 // Append appends the packet.
 func (p Unsuback) Append(dst []byte, v Version) []byte {
-	body := binary.BigEndian.AppendUint16(nil, p.ID)
+	body := binary.BigEndian.AppendUint16(make([]byte, 0, usualBody), p.ID)
 	if v == V5 {
 		body = append(p.Properties.append(body), p.Codes...)
 	}
@@ -207,7 +214,7 @@ func shortForm(v Version, code byte, ps Properties) []byte {
 
 // append appends the Property Length and the properties, in their order.
 func (ps Properties) append(dst []byte) []byte {
-	var body []byte
+	body := make([]byte, 0, usualBody)
 	for _, p := range ps {
 		body = p.append(body)
 	}

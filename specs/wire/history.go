@@ -12,6 +12,9 @@ const (
 	maxSentBytes = 64 << 20
 )
 
+// usualSteps is enough for half of all histories.
+const usualSteps = 48
+
 // EventID is the number of an event in its Trace, from 1. Zero stands for none.
 type EventID int
 
@@ -156,6 +159,9 @@ func (t *Trace) step(s Step) {
 	s.At, s.Bytes = time.Since(t.start), bytes.Clone(s.Bytes)
 	if s.Event == 0 {
 		s.Event = t.last
+	}
+	if t.history.Steps == nil {
+		t.history.Steps = make([]Step, 0, usualSteps)
 	}
 	t.history.Steps = append(t.history.Steps, s)
 }

@@ -18,6 +18,9 @@ const protocolName = "\x00\x04MQTT"
 // wrong, by one. The fields are found by their position and, since a malformed packet
 // has no reliable positions, also by the values in secrets.
 func masked(raw []byte, v Version, secrets []string) []byte {
+	if len(secrets) == 0 && lacksCredentials(raw) {
+		return raw
+	}
 	m := &masker{raw: raw, secrets: secrets}
 	for at := 0; at < len(raw); {
 		size, ok := FrameSize(raw[at:])
@@ -34,6 +37,16 @@ func masked(raw []byte, v Version, secrets []string) []byte {
 		m.anywhere()
 	}
 	return m.apply()
+}
+
+// lacksCredentials tells whether the bytes are one whole packet in which no position is that of a credential.
+func lacksCredentials(raw []byte) bool {
+	n, used, err := Varint(tail(raw, 1))
+	if err != nil || 1+used+n != len(raw) {
+		return false
+	}
+	t := Type(raw[0] >> 4)
+	return t != CONNECT && t != CONNACK && t != AUTH && !bytes.HasPrefix(raw[1+used:], []byte(protocolName))
 }
 
 // ordinary tells whether the bytes are one well-formed packet that has no credentials.

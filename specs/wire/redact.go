@@ -50,7 +50,9 @@ func (d *redactor) sent(raw []byte, v Version) []byte {
 		if !ok || size > len(rest) {
 			return shown
 		}
-		d.learn(receive(rest[:size], v).Packet)
+		if t := Type(rest[0] >> 4); t == CONNECT || t == PUBLISH || t == SUBSCRIBE {
+			d.learn(receive(rest[:size], v).Packet)
+		}
 		rest = rest[size:]
 	}
 }
@@ -72,7 +74,9 @@ func (d *redactor) learn(p Packet) {
 		}
 	case Publish:
 		d.own.published(p.Topic, p.Payload, p.Retain)
-		d.said(texts(p)...)
+		if len(d.needles) > 0 {
+			d.said(texts(p)...)
+		}
 	case Subscribe:
 		for _, s := range p.Subscriptions {
 			d.own.topics[s.Filter] = true
@@ -108,13 +112,15 @@ func (d *redactor) received(r Received, v Version, afterForeign bool) (shown []b
 		if message, ok := p.(Publish); ok && !d.own.owns(r.Topic, message) {
 			p, foreign = d.own.anonymous(message), true
 		}
-		p = withTexts(p, func(text string) string {
-			if !d.holdsSecret(r.Type, text) {
-				return text
-			}
-			secret = true
-			return mask
-		})
+		if len(d.needles) > 0 {
+			p = withTexts(p, func(text string) string {
+				if !d.holdsSecret(r.Type, text) {
+					return text
+				}
+				secret = true
+				return mask
+			})
+		}
 		if foreign || secret {
 			shown = reframed(r.Raw, Body(p.Append(nil, v)))
 		}
