@@ -59,7 +59,7 @@ func (r Result) exchange(trace []Event, key, about, observed string, whole bool)
 	if n := len(shown); wait == "" && n < len(trace) && trace[n].Ms-trace[n-1].Ms > pauseMs {
 		wait = duration(trace[n].Ms - trace[n-1].Ms)
 	}
-	v := newView(shown, key, r.namesIn(trace), about)
+	v := newView(withoutOtherConnections(shown), key, r.namesIn(trace), about)
 	v.Subject = r.subject()
 	for i, row := range v.Rows {
 		switch pause := row.Ms - v.Rows[max(i-1, 0)].Ms; {
@@ -70,6 +70,31 @@ func (r Result) exchange(trace []Event, key, about, observed string, whole bool)
 		}
 	}
 	return v
+}
+
+// mostConnections is how many connections a reader can follow.
+const mostConnections = 8
+
+// withoutOtherConnections shortens the trace of a check that tries many invalid packets, each on a connection of its
+// own. The marked connections prove that one was left open.
+func withoutOtherConnections(trace []Event) []Event {
+	all, marked := map[string]bool{}, map[string]bool{}
+	leftOpen := false
+	for _, e := range trace {
+		if e.Client != "" {
+			all[e.Client] = true
+		}
+		if e.marked() {
+			marked[e.Client] = true
+		}
+		leftOpen = leftOpen || e.Role == RoleMissing && e.Awaited == record.Close
+	}
+	if !leftOpen || len(all) <= mostConnections {
+		return trace
+	}
+	own := slices.DeleteFunc(slices.Clone(trace), func(e Event) bool { return !marked[e.Client] })
+	note := Event{Ms: own[0].Ms, Dir: "note", Text: "only the marked connections are shown; the JSON result has the others"}
+	return append([]Event{note}, own...)
 }
 
 // pauseMs is the longest time between two events that is not worth mentioning.
