@@ -130,7 +130,7 @@ var arrows = map[string][]string{
 
 	// A broker that crashes.
 	"internal/base/stack":        {},
-	"internal/mqtt/hazard":       {"specs/wire"},
+	"internal/mqtt/hazard":       {"internal/base/sockerr", "specs/wire"},
 	"internal/engine/supervisor": {"internal/base/stack", "internal/proc"},
 	"internal/engine/incident":   {"internal/verdict/gate", "internal/engine/supervisor", "internal/verdict/grade", "internal/verdict/evidence", "internal/base/waitlock", "internal/engine/control", "internal/engine/preflight", "internal/mqtt/hazard", "internal/verdict/record", "reports", "specs/probe", "specs/wire"},
 

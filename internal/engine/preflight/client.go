@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/base/sockerr"
 	"github.com/mqttcheck/mqttcheck/internal/guard"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/peer"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -44,18 +45,27 @@ func admit(ctx context.Context, t probe.Target, v wire.Version, p wire.Connect) 
 	return admitWith(ctx, t, wire.Options{Name: "preflight", Version: v}, p)
 }
 
+// dial opens a connection within a time. Waits for a permit or for a free port do not count.
+func dial(ctx context.Context, t probe.Target, o wire.Options, wait time.Duration) (conn *wire.Conn, err error) {
+	_, err = sockerr.Outlast(ctx, func() error {
+		dialing, done, err := t.Permits.Await(ctx)
+		if err != nil {
+			return err
+		}
+		defer done()
+		dialing, cancel := context.WithTimeout(dialing, wait)
+		defer cancel()
+		conn, err = wire.Dial(dialing, t.Address(), o)
+		return err
+	})
+	return conn, err
+}
+
 // admitWith is admit for a connection with a name and a trace.
 func admitWith(ctx context.Context, t probe.Target, o wire.Options, p wire.Connect) *client {
 	wait := max(t.Timeout, probe.DefaultTimeout)
-	dialing, done, err := t.Permits.Await(ctx)
-	if err != nil {
-		return nil
-	}
-	defer done()
-	dialing, cancel := context.WithTimeout(dialing, wait)
-	defer cancel()
 	o.MaxPacket, o.WriteTimeout, o.Guard = replyLimit, wait, t.Guard(o.Version)
-	conn, err := wire.Dial(dialing, t.Address(), o)
+	conn, err := dial(ctx, t, o, wait)
 	if err != nil {
 		return nil
 	}

@@ -31,6 +31,8 @@ func dialError(t probe.Target, err error) string {
 	switch {
 	case sockerr.Refused(err):
 		return "connection refused"
+	case sockerr.Exhausted(err):
+		return "this machine is out of local ports or file descriptors: raise ulimit -n, or widen the range of local ports"
 	case errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded):
 		return "no answer in time"
 	case strings.HasPrefix(t.URL, "unix:") && errors.Is(err, fs.ErrNotExist):

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/base/sockerr"
 	"github.com/mqttcheck/mqttcheck/internal/base/words"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -43,7 +44,15 @@ type reply struct {
 
 // greet connects, sends a CONNECT of the version, and tells what came. It
 // bounds the time and the bytes that it reads.
-func greet(ctx context.Context, t probe.Target, v wire.Version) reply {
+func greet(ctx context.Context, t probe.Target, v wire.Version) (r reply) {
+	_, _ = sockerr.Outlast(ctx, func() error {
+		r = greetOnce(ctx, t, v)
+		return r.err
+	})
+	return r
+}
+
+func greetOnce(ctx context.Context, t probe.Target, v wire.Version) reply {
 	ctx, done, err := t.Permits.Await(ctx)
 	if err != nil {
 		return reply{shape: unreachable, seen: err.Error()}

@@ -130,14 +130,8 @@ func LacksMethod(ctx context.Context, t probe.Target, m probe.AuthMethod) string
 
 // beginMethod returns the answer to a CONNECT with an Authentication Method.
 func beginMethod(ctx context.Context, t probe.Target, method string, data []byte) (wire.Received, bool) {
-	dialing, done, err := t.Permits.Await(ctx)
-	if err != nil {
-		return wire.Received{}, false
-	}
-	defer done()
-	dialing, cancel := context.WithTimeout(dialing, max(t.Timeout, probe.DefaultTimeout))
-	defer cancel()
-	conn, err := wire.Dial(dialing, t.Address(), wire.Options{Name: "preflight", Version: wire.V5, MaxPacket: replyLimit, Guard: t.Guard(wire.V5)})
+	o := wire.Options{Name: "preflight", Version: wire.V5, MaxPacket: replyLimit, Guard: t.Guard(wire.V5)}
+	conn, err := dial(ctx, t, o, max(t.Timeout, probe.DefaultTimeout))
 	if err != nil {
 		return wire.Received{}, false
 	}

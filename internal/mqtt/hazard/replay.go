@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/base/sockerr"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -68,10 +69,14 @@ func (r Replay) Play(ctx context.Context, e Exchange) {
 	}
 }
 
-func (r Replay) dial(ctx context.Context, to wire.ConnInfo) (*wire.Conn, error) {
+func (r Replay) dial(ctx context.Context, to wire.ConnInfo) (conn *wire.Conn, err error) {
 	limit := 8 * r.Wait // a handshake has several round trips
-	ctx, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
 	r.Address.URL = to.URL
-	return wire.Dial(ctx, r.Address, wire.Options{Name: to.Name, Version: to.Version, Trace: r.Trace, WriteTimeout: limit})
+	_, err = sockerr.Outlast(ctx, func() (err error) {
+		ctx, cancel := context.WithTimeout(ctx, limit)
+		defer cancel()
+		conn, err = wire.Dial(ctx, r.Address, wire.Options{Name: to.Name, Version: to.Version, Trace: r.Trace, WriteTimeout: limit})
+		return err
+	})
+	return conn, err
 }
