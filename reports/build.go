@@ -55,6 +55,10 @@ func Build(info RunInfo, specs []types.SpecReport) Result {
 	}
 	run, cited := withSpecs(*record.In(&info.recorded), specs)
 	r := newResult(info)
+	for _, p := range run.Phases {
+		start, duration := p.Began.Sub(info.Started), p.Ended.Sub(p.Began)
+		r.Run.Phases = append(r.Run.Phases, Phase{string(p.Name), float64(start.Milliseconds()), float64(duration.Milliseconds())})
+	}
 	graded := grade.Run(run, grade.Options{
 		Versions: info.Versions, Strict: info.Strict, NotOffered: info.NotOffered, Cited: info.Cited, Listed: cited,
 		Selective: len(info.Selectors) > 0, EndedEarly: r.Run.Partial, Client: info.Role == ClientRole,

@@ -62,7 +62,7 @@ var resultShape = func() shape {
 		"sentences":    {other.quota, map[string]shape{element: other}},
 		"excused":      {other.quota, map[string]shape{"checks": other}},
 		"leftovers":    other,
-		"run":          {fields: map[string]shape{"command": other, "rerun": other, "versions": other, "selectors": other}},
+		"run":          {fields: map[string]shape{"command": other, "rerun": other, "versions": other, "selectors": other, "phases": other}},
 		"target":       {fields: map[string]shape{"also": other, "nodes": other}},
 		"broker":       {fields: map[string]shape{"announced": other, "offered": other, "features": other}},
 		"summary":      {fields: map[string]shape{"byLevel": other, "bySection": other}},

@@ -72,6 +72,17 @@ type Run struct {
 	// Role is "client" if mqttcheck client tested a client, and absent if a broker was tested. In the result of a
 	// client, the fields that speak of the broker describe that client.
 	Role string `json:"role,omitempty"`
+	// Phases say where the time of a broker's run went, in the order in which they began. They may overlap.
+	Phases []Phase `json:"phases,omitempty"`
+}
+
+// Phase is the time from the first work of one kind to the last.
+type Phase struct {
+	// Name is "profile" (with the start of the broker), "checks", "scenarios", "second-attempts", "last-checks",
+	// "replays" (for a baseline) or "reduction" (the part after all checks).
+	Name       string  `json:"name"`
+	StartMs    float64 `json:"startMs"`    // since the run began
+	DurationMs float64 `json:"durationMs"` // with any pauses between its work
 }
 
 // ClientRole is the [Run.Role] of a run that tested a client against a scripted server.

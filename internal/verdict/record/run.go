@@ -21,6 +21,8 @@ type Run struct {
 	Reductions []Reduction `json:"reductions,omitempty"`
 	// Leftovers are those of all attempts and trials.
 	Leftovers []Leftover `json:"leftovers,omitempty"`
+	// Phases change no verdict.
+	Phases []Phase `json:"phases,omitempty"`
 
 	// The remaining fields are for the gate, and change no verdict.
 
