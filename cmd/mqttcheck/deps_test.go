@@ -25,7 +25,7 @@ var arrows = map[string][]string{
 	"specs/normative":     {"internal/base/words"},
 	"internal/base/words": {},
 	"specs/checkid":       {},
-	"specs/wire":          {"internal/base/network", "internal/base/waitlock", "internal/base/sockerr", "internal/permit", "internal/base/words", "github.com/gobwas/ws/..."},
+	"specs/wire":          {"internal/base/retainrate", "internal/base/network", "internal/base/waitlock", "internal/base/sockerr", "internal/permit", "internal/base/words", "github.com/gobwas/ws/..."},
 
 	// What clients send, in the suite and in the fuzzer.
 	"internal/mqtt/peer":    {"specs/wire"},
@@ -58,11 +58,11 @@ var arrows = map[string][]string{
 	"internal/engine/manners": {"internal/guard", "internal/permit", "internal/base/target", "specs/probe"},
 
 	// The suite knows a broker by its address only, and not how it is reported.
-	"specs/probe": {"internal/mqtt/transcript", "internal/verdict/causes", "internal/verdict/evidence", "internal/mqtt/hazard", "internal/base/quota", "internal/mqtt/peer", "internal/verdict/profile", "internal/verdict/assess", "internal/verdict/record", "internal/base/network", "internal/base/sockerr", "internal/guard", "internal/permit", "internal/base/setup", "internal/base/words", "github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "internal/mqtt/auth", "specs/wire", "specs/normative", "specs/judge"},
+	"specs/probe": {"internal/base/playqueue", "internal/base/retainrate", "internal/mqtt/transcript", "internal/verdict/causes", "internal/verdict/evidence", "internal/mqtt/hazard", "internal/mqtt/peer", "internal/verdict/profile", "internal/verdict/assess", "internal/verdict/record", "internal/base/network", "internal/base/sockerr", "internal/guard", "internal/permit", "internal/base/setup", "internal/base/words", "github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "internal/mqtt/auth", "specs/wire", "specs/normative", "specs/judge"},
 	"specs":       {"internal/verdict/record", "internal/base/label", "internal/base/setup", "github.com/onsi/ginkgo/v2/...", "github.com/onsi/gomega/...", "specs/wire", "specs/normative", "specs/checkid", "specs/probe", "specs/internal/scenario", "specs/internal/family"},
 
 	// The steps that checks are written in.
-	"specs/internal/family":   {"internal/verdict/record", "internal/verdict/causes", "internal/base/quota", "internal/base/setup", "internal/mqtt/peer", "internal/base/waitlock", "internal/mqtt/grammar", "internal/guard", "specs/wire", "specs/probe", "specs/judge"},
+	"specs/internal/family":   {"internal/base/playqueue", "internal/base/sockerr", "internal/verdict/record", "internal/verdict/causes", "internal/base/setup", "internal/mqtt/peer", "internal/base/waitlock", "internal/mqtt/grammar", "internal/guard", "specs/wire", "specs/probe", "specs/judge"},
 	"specs/internal/scenario": {"internal/mqtt/grammar", "internal/base/setup", "github.com/onsi/gomega/...", "specs/wire", "specs/probe"},
 
 	// The reference is written from the standard, not from the suite: two
@@ -95,13 +95,13 @@ var arrows = map[string][]string{
 	"internal/engine/soak/ledger": {"internal/verdict/causes", "internal/base/words", "specs/wire"},
 
 	// The engine. It knows a broker by its address, and no exit code.
-	"specs/runner":              {"specs/internal/family", "internal/verdict/gate", "internal/mqtt/hazard", "specs", "internal/engine/incident", "internal/engine/testserver", "internal/mqtt/listener", "internal/verdict/evidence", "internal/engine/reduce", "specs/checkid", "internal/engine/supervisor", "internal/verdict/record", "internal/base/network", "internal/engine/manners", "internal/base/setup", "internal/engine/catalog", "internal/engine/control", "internal/engine/files", "internal/base/layout", "internal/engine/message", "internal/engine/preflight", "internal/proc", "internal/mqtt/protocol", "internal/engine/scheduler", "internal/base/target", "internal/base/version", "reports", "specs/normative", "specs/probe", "specs/wire"},
+	"specs/runner":              {"internal/base/retainrate", "specs/internal/family", "internal/verdict/gate", "internal/mqtt/hazard", "specs", "internal/engine/incident", "internal/engine/testserver", "internal/mqtt/listener", "internal/verdict/evidence", "internal/engine/reduce", "specs/checkid", "internal/engine/supervisor", "internal/verdict/record", "internal/base/network", "internal/engine/manners", "internal/base/setup", "internal/engine/catalog", "internal/engine/control", "internal/engine/files", "internal/base/layout", "internal/engine/message", "internal/engine/preflight", "internal/proc", "internal/mqtt/protocol", "internal/engine/scheduler", "internal/base/target", "internal/base/version", "reports", "specs/normative", "specs/probe", "specs/wire"},
 	"internal/engine/replay":    {"fuzz/play", "fuzz/script", "internal/base/network", "internal/guard", "internal/mqtt/...", "internal/permit", "internal/verdict/...", "specs/judge", "specs/probe", "specs/wire"},
 	"internal/engine/reduce":    {"fuzz/play", "fuzz/script", "fuzz/shrink", "internal/base/network", "internal/base/waitlock", "internal/engine/replay", "internal/mqtt/...", "internal/permit", "internal/verdict/...", "reports", "specs/judge", "specs/probe", "specs/wire"},
 	"internal/engine/scriptrun": {"internal/engine/supervisor", "fuzz/finding", "fuzz/play", "fuzz/script", "internal/base/words", "internal/engine/control", "internal/engine/replay", "internal/mqtt/...", "internal/permit", "internal/verdict/...", "reports", "specs/judge", "specs/normative", "specs/probe", "specs/wire"},
 	"internal/engine/catalog":   {"internal/base/nearest", "internal/mqtt/protocol", "internal/engine/scheduler", "internal/base/target", "specs", "specs/checkid", "specs/normative", "specs/probe"},
-	"internal/engine/scheduler": {"internal/verdict/profile", "internal/base/label", "internal/base/network", "internal/engine/child", "internal/engine/incident", "internal/engine/supervisor", "internal/engine/testserver", "internal/mqtt/hazard", "internal/permit", "internal/proc", "internal/verdict/evidence", "internal/verdict/grade", "internal/verdict/record", "reports", "specs", "specs/probe", "specs/wire"},
-	"internal/engine/child":     {"internal/base/network", "internal/base/quota", "internal/base/waitlock", "internal/engine/testserver", "internal/mqtt/hazard", "internal/mqtt/protocol", "internal/permit", "internal/proc", "internal/verdict/evidence", "internal/verdict/record", "internal/verdict/specreport", "specs", "specs/client", "specs/probe", "github.com/onsi/ginkgo/v2/..."},
+	"internal/engine/scheduler": {"internal/base/retainrate", "internal/base/sockerr", "internal/verdict/profile", "internal/base/label", "internal/base/network", "internal/engine/child", "internal/engine/incident", "internal/engine/supervisor", "internal/engine/testserver", "internal/mqtt/hazard", "internal/permit", "internal/proc", "internal/verdict/evidence", "internal/verdict/grade", "internal/verdict/record", "reports", "specs", "specs/probe", "specs/wire"},
+	"internal/engine/child":     {"internal/base/playqueue", "internal/base/retainrate", "internal/base/network", "internal/base/waitlock", "internal/engine/testserver", "internal/mqtt/hazard", "internal/mqtt/protocol", "internal/permit", "internal/proc", "internal/verdict/evidence", "internal/verdict/record", "internal/verdict/specreport", "specs", "specs/client", "specs/probe", "github.com/onsi/ginkgo/v2/..."},
 	"internal/engine/preflight": {"internal/engine/supervisor", "internal/verdict/evidence", "specs/checkid", "internal/mqtt/peer", "internal/verdict/profile", "internal/base/words", "internal/verdict/record", "internal/base/waitlock", "internal/guard", "internal/permit", "internal/base/setup", "internal/proc", "internal/base/sockerr", "internal/mqtt/protocol", "internal/base/target", "reports", "specs/judge", "specs/probe", "specs/wire"},
 	"internal/engine/control":   {"internal/engine/supervisor", "internal/mqtt/peer", "internal/base/sockerr", "internal/mqtt/protocol", "specs/probe", "specs/wire"},
 	"internal/base/capture":     {"github.com/gopacket/gopacket/..."},
@@ -135,7 +135,8 @@ var arrows = map[string][]string{
 	"internal/engine/incident":   {"internal/verdict/gate", "internal/engine/supervisor", "internal/verdict/grade", "internal/verdict/evidence", "internal/base/waitlock", "internal/engine/control", "internal/engine/preflight", "internal/mqtt/hazard", "internal/verdict/record", "reports", "specs/probe", "specs/wire"},
 
 	// Virtual time for tests.
-	"internal/base/quota":      {},
+	"internal/base/playqueue":  {},
+	"internal/base/retainrate": {},
 	"internal/base/network":    {},
 	"internal/base/waitlock":   {},
 	"internal/testkit/memnet":  {},

@@ -28,6 +28,7 @@ type Broker struct {
 	Version wire.Version
 
 	spec    *spec
+	family  *spec // of a Stage: the spec that plays it
 	witness *witness
 	topics  string // how the Topic Names of the batch begin
 	count   *int   // numbers topics and Client Identifiers
@@ -58,6 +59,14 @@ func (b *Broker) In(v wire.Version) *Broker {
 	other := *b
 	other.Version = v
 	return &other
+}
+
+// speaking is In for a caller that does not change the result. It spares the copy if it can.
+func (b *Broker) speaking(v wire.Version) *Broker {
+	if v == b.Version {
+		return b
+	}
+	return b.In(v)
 }
 
 // Variant returns the broker of the same kind with another configuration. The
@@ -307,6 +316,9 @@ func (b *Broker) dialWith(ctx context.Context, url string, o wire.Options) (*Cli
 		address.URL = b.Nodes[o.Node-1]
 	}
 	conn, err := wire.Dial(ctx, address, o)
+	if sockerr.Exhausted(err) && b.spec != nil && o.Name != cleanerName {
+		b.spec.shortage.Store(true)
+	}
 	if err != nil {
 		return nil, err
 	}

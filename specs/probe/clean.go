@@ -8,8 +8,10 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/base/sockerr"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
@@ -22,8 +24,6 @@ const (
 	cleaners = 8
 	// firstBackoff is the first pause before a broker that is full is asked again.
 	firstBackoff = 20 * time.Millisecond
-	// closeWait is how long a broker is given to close a connection.
-	closeWait = 50 * time.Millisecond
 	// clearBatch is how many retained messages are cleared in one write.
 	clearBatch = 50
 )
@@ -42,16 +42,24 @@ type cleaner struct {
 	s      *spec
 	until  time.Time
 	waited time.Duration // for permits, before it began
+	// shortage is the time that it has waited for a port or a file descriptor.
+	shortage *atomic.Int64
 }
 
-// deadline is when the clean-up gives up. Waiting for permits puts it off.
-func (k cleaner) deadline() time.Time { return k.until.Add(k.b.Permits.Waited() - k.waited) }
+// cleanerName is the name of the connections of a cleaner.
+const cleanerName = "cleaner"
+
+// deadline is when the clean-up gives up. Waiting for permits or ports puts it off.
+func (k cleaner) deadline() time.Time {
+	return k.until.Add(k.b.Permits.Waited() - k.waited + time.Duration(k.shortage.Load()))
+}
 
 // clean ends the Sessions and clears the retained messages that the spec made, and
 // returns what is left at the deadline. The Sessions come first: ending one may publish
 // a retained will.
 func (s *spec) clean(b *Broker, deadline time.Time) []leftover {
-	k := cleaner{b, s, deadline.Add(b.ReconnectGap * time.Duration(1+len(s.sessions)/cleaners)), b.Permits.Waited()}
+	gaps := b.ReconnectGap * time.Duration(1+len(s.sessions)/cleaners)
+	k := cleaner{b: b, s: s, until: deadline.Add(gaps), waited: b.Permits.Waited(), shortage: new(atomic.Int64)}
 	left := append(k.endSessions(), k.clearRetained()...)
 	slices.SortFunc(left, func(x, y leftover) int { return cmp.Or(cmp.Compare(x.Kind, y.Kind), cmp.Compare(x.Name, y.Name)) })
 	return slices.Compact(left)
@@ -142,11 +150,16 @@ func (k cleaner) connect(at stored, owner *Client) *Client {
 	k.b.pacer.wait(at.id, k.b.ReconnectPause)
 	due := k.due(wire.CONNACK)
 	for pause := firstBackoff; ; pause *= 2 {
-		began := time.Now()
-		ctx, done, _ := k.b.Permits.Await(context.Background())
-		due = due.Add(time.Since(began))
-		c, err := k.attempt(ctx, at, p, due)
-		done()
+		var c *Client
+		left := time.Until(due)
+		waited, err := sockerr.Outlast(context.Background(), func() (err error) {
+			ctx, done, _ := k.b.Permits.Await(context.Background())
+			defer done()
+			due = time.Now().Add(left)
+			c, err = k.attempt(ctx, at, p, due)
+			return err
+		})
+		k.shortage.Add(int64(waited))
 		if !errors.Is(err, errRefused) || owner == nil || time.Until(due) < max(pause, k.b.ReconnectPause) {
 			return c
 		}
@@ -163,7 +176,7 @@ var (
 func (k cleaner) attempt(ctx context.Context, at stored, p wire.Connect, due time.Time) (*Client, error) {
 	ctx, cancel := context.WithDeadline(ctx, due)
 	defer cancel()
-	c, err := k.b.In(at.version).dialContext(ctx, at.url, "cleaner", k.s.exposure.cleanUp)
+	c, err := k.b.speaking(at.version).dialContext(ctx, at.url, cleanerName, k.s.exposure.cleanUp)
 	if err != nil {
 		return nil, err
 	}
@@ -197,19 +210,10 @@ func (k cleaner) send(c *Client, packets ...wire.Packet) {
 	_ = c.conn.Send(packets...)
 }
 
-// leave disconnects and waits until the broker has closed, so that the next spec does not
-// find it full. The server may leave the first step of the close to the client (3.14.4).
-// Nothing is stored for this connection, so a server that never closes is given only a
-// moment. Over a long link that is enough too: the next CONNECT takes as long to arrive.
+// leave disconnects and waits until the broker has closed, so that the next spec does not find it full.
 func (k cleaner) leave(c *Client) {
 	k.send(c, wire.Disconnect{})
-	if k.b.stage != "" {
-		c.hangUp(closeWait)
-		return
-	}
-	_ = c.conn.CloseWrite()
-	c.awaitEnd(min(closeWait, time.Until(k.due(wire.CONNACK))))
-	_ = c.conn.Close()
+	c.hangUp(closeWait)
 }
 
 // clearRetained publishes an empty retained message on each topic. Where the broker

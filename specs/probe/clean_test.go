@@ -67,7 +67,7 @@ func begin(t *testing.T, v wire.Version, s script) *Broker {
 	t.Cleanup(func() {
 		_ = l.Close()
 		for _, c := range b.spec.clients {
-			c.farewell()
+			hangUpAll([]*Client{c}, (*Client).listened)
 		}
 	})
 	return b

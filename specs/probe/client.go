@@ -286,14 +286,6 @@ func (c *Client) finishDrain(deadline time.Time) {
 	}
 }
 
-// farewell ends the connection in good manners, so that no will is left.
-func (c *Client) farewell() {
-	if c.listened() {
-		_ = c.conn.Send(wire.Disconnect{})
-	}
-	_ = c.conn.Close()
-}
-
 // GoneAt returns when the connection ended, if it has.
 func (c *Client) GoneAt() (at time.Time, gone bool) {
 	gone, _, at = c.conn.Ended()

@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"github.com/mqttcheck/mqttcheck/internal/base/network"
+	"github.com/mqttcheck/mqttcheck/internal/base/retainrate"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
 )
 
@@ -11,6 +12,7 @@ import (
 func (t Target) Address() wire.Address {
 	a := wire.Address{URL: t.URL, TLS: t.TLS, Headers: t.Headers, TopicPrefix: t.TopicPrefix, IDPrefix: t.IDPrefix}
 	network.Set(&a, network.Of(&t))
+	retainrate.Set(&a, retainrate.Of(&t))
 	return a
 }
 

@@ -18,6 +18,7 @@ import (
 // asks for a sign of life.
 func (c *Client) lookRound() {
 	if !c.b.answers(c.url) {
+		c.b.spec.unanswered.Store(c.b.tookPlainConnect())
 		Inconclusive("%s: the wait timed out, and a new client got no CONNACK within %s either: the broker is not responding", c.name, c.b.Timeout)
 	}
 }
@@ -31,11 +32,13 @@ func (b *Broker) answers(url string) bool {
 	}
 	_, came := c.conn.Find(func(r wire.Received) bool { return r.Type == wire.CONNACK })
 	came = came || c.Gone()
-	if came {
-		_ = c.conn.Send(wire.Disconnect{})
+	if !came {
+		c.hangUp(0)
+		return false
 	}
-	_ = c.conn.Close()
-	return came
+	_ = c.conn.Send(wire.Disconnect{})
+	c.hangUp(closeWait)
+	return true
 }
 
 // greeted is a version in which the broker greets its clients: that of the spec,

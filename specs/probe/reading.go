@@ -91,6 +91,9 @@ func (c *Client) AnswerWhere(match func(wire.Received) bool, kinds ...wire.Type)
 	began := time.Now()
 	got, status := c.next(began.Add(wait), wanted)
 	if status == wire.TimedOut && !short {
+		if c.plain && c.b.tookPlainConnect() && !c.served() && slices.Contains(kinds, wire.CONNACK) {
+			c.b.spec.unanswered.Store(true)
+		}
 		c.lookRound()
 		got, status = c.waitOn(wanted, kinds)
 		wait = time.Since(began)

@@ -5,7 +5,8 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/base/network"
-	"github.com/mqttcheck/mqttcheck/internal/base/quota"
+	"github.com/mqttcheck/mqttcheck/internal/base/playqueue"
+	"github.com/mqttcheck/mqttcheck/internal/base/retainrate"
 	"github.com/mqttcheck/mqttcheck/internal/guard"
 	"github.com/mqttcheck/mqttcheck/internal/permit"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -124,8 +125,10 @@ type Target struct {
 	onNetwork
 	//lint:ignore U1000 package hazard reads it through the promoted method
 	watched
-	//lint:ignore U1000 package quota reads it through the promoted method
-	scenarioQuota
+	//lint:ignore U1000 package playqueue reads it through the promoted method
+	queuedSpec
+	//lint:ignore U1000 package retainrate reads it through the promoted method
+	retainedWrites
 	//lint:ignore U1000 package evidence reads it through the promoted method
 	evidenceStore
 }
@@ -133,8 +136,11 @@ type Target struct {
 // onNetwork is embedded where tests replace the network. It exports nothing.
 type onNetwork = network.Setting
 
-// scenarioQuota overrides ScenariosAtOnce while a family runs. It exports nothing.
-type scenarioQuota = quota.Setting
+// queuedSpec lets a family play its scenarios beside those of others. It exports nothing.
+type queuedSpec = playqueue.Setting
+
+// retainedWrites limits the rate of retained messages in a run. It exports nothing.
+type retainedWrites = retainrate.Setting
 
 // OrdinaryKeepAlive returns the Keep Alive in seconds of a client that is not about it.
 func (t Target) OrdinaryKeepAlive(v wire.Version) uint16 {

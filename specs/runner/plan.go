@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/mqttcheck/mqttcheck/internal/base/network"
+	"github.com/mqttcheck/mqttcheck/internal/base/retainrate"
 	"github.com/mqttcheck/mqttcheck/internal/base/target"
 	"github.com/mqttcheck/mqttcheck/internal/engine/catalog"
 	"github.com/mqttcheck/mqttcheck/internal/engine/files"
@@ -126,6 +127,9 @@ func (p *plan) readTarget() error {
 		RunID: strings.ToLower(rand.Text()[:6]),
 	}
 	network.Set(&p.target, network.Of(p))
+	if network.Of(p) == network.System { // a network in memory has only the brokers of tests
+		retainrate.Set(&p.target, &retainrate.Limit{})
+	}
 	if p.reduces() {
 		evidence.Set(&p.target, &evidence.Store{})
 	}

@@ -331,7 +331,7 @@ func (c *Conn) SendFrames(frames ...WSFrame) error {
 			all = append(all, f.Payload...)
 		}
 	}
-	if err := c.guard.Sending(all, frames); err != nil {
+	if err := c.admit(all, frames); err != nil {
 		return err
 	}
 	c.traceFrames(frames, all)

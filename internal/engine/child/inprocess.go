@@ -15,7 +15,7 @@ import (
 // child is a goroutine, and the run is taken to be in virtual time (see internal/testkit/virtual). Ginkgo's
 // state is global, so there is one child at a time.
 
-// ginkgoTurn is held during a batch in this process: a child may still be ending when the next begins.
+// ginkgoTurn is held while specs run in this process: a child may still be ending when the next begins.
 var ginkgoTurn waitlock.Mutex
 
 // goroutine is a child in this process. It is also the network of its checks, so that their
@@ -43,13 +43,7 @@ func StartGoroutine(n network.Network, start testserver.Starter) *Child {
 		_, _ = io.WriteString(stdout, Ready)
 		c := newExecutor(stdin, stdout, g)
 		c.server.Network, c.server.Start = g, start
-		defer c.server.Close()
-		for b := range c.orders {
-			network.Set(&b.Target, g)
-			ginkgoTurn.Lock()
-			_ = c.runBatch(b) // it fails only when the child is killed, and then the orders end too
-			ginkgoTurn.Unlock()
-		}
+		_ = c.run(nil) // it fails only when the child is killed
 	}()
 	return &Child{Stdin: orders, Stdout: lines, Kill: g.kill, Wait: g.wait}
 }
@@ -63,6 +57,14 @@ func (g *goroutine) kill() {
 func (g *goroutine) wait() error {
 	<-g.ended
 	return nil
+}
+
+func (g *goroutine) prepare(b *Batch) { network.Set(&b.Target, g) }
+
+func (g *goroutine) withGinkgo(run func()) {
+	ginkgoTurn.Lock()
+	defer ginkgoTurn.Unlock()
+	run()
 }
 
 // interrupt lets the running spec go on to its end: Ginkgo takes an interruption only as a signal.

@@ -22,8 +22,10 @@ type Order struct {
 	Batch    *Batch  `json:"batch,omitempty"`
 	Answer   *Answer `json:"answer,omitempty"`
 	GiveBack int     `json:"giveBack,omitempty"`
-	// Quota replaces Target.ScenariosAtOnce in the running batch.
-	Quota int `json:"quota,omitempty"`
+	// Turns is how many scenarios the child may play at a time, in all its batches.
+	Turns int `json:"turns,omitempty"`
+	// RetainAfter answers Line.Retain with the time that the child has to wait.
+	RetainAfter *time.Duration `json:"retainAfter,omitempty"`
 }
 
 // Batch is the specs to run next, and all that they know of the outside.
@@ -37,6 +39,12 @@ type Batch struct {
 	Sections []int  `json:"sections"`
 	Seed     int64  `json:"seed"`
 	Shuffle  bool   `json:"shuffle,omitempty"`
+	// Queued tells that the batch is one family spec, whose scenarios join the child's queue. A child may have
+	// many such batches at a time, or else one batch of checks. Scenarios with a lower Rank go ahead.
+	Queued bool `json:"queued,omitempty"`
+	Rank   int  `json:"rank,omitempty"`
+	// PaceRetained has the child ask before it writes retained messages.
+	PaceRetained bool `json:"paceRetained,omitempty"`
 	// Permits bound its connections, and Rest has each spec begin when all of them are usable.
 	Permits permit.Share `json:"permits,omitzero"`
 	Rest    bool         `json:"rest,omitempty"`
@@ -54,15 +62,20 @@ type Answer struct {
 	Error string `json:"error"`
 }
 
-// Line is what a child sends; one of the fields is set.
+// Line is what a child sends. Apart from Shard, one of the fields is set.
 type Line struct {
+	Shard   int    `json:"shard,omitempty"`   // the Target.Shard of the batch that the line is about, if any
 	Start   string `json:"start,omitempty"`   // a spec begins
 	End     string `json:"end,omitempty"`     // a spec has ended
 	Done    bool   `json:"done,omitempty"`    // the batch has ended; what has no report was given back
-	Gave    int    `json:"gave,omitempty"`    // the answer to GiveBack: no further spec of the batch begins
+	Gave    bool   `json:"gave,omitempty"`    // the answer to GiveBack: no further spec of the batch begins
 	Restart bool   `json:"restart,omitempty"` // the check asks for a restart of the broker
 	Kill    bool   `json:"kill,omitempty"`    // with Restart: without warning
 	Fault   string `json:"fault,omitempty"`   // the batch could not be run
+
+	Retain   int           `json:"retain,omitempty"`   // the child asks for so many retained writes
+	Shortage bool          `json:"shortage,omitempty"` // a scenario has found no port or file descriptor
+	Delay    time.Duration `json:"delay,omitempty"`    // the child has waited so long for CPU time
 
 	Awaiting string              `json:"awaiting,omitempty"` // what the check of a client waits for
 	Program  *int                `json:"program,omitempty"`  // the process group of the client under test; 0 when it has ended

@@ -24,7 +24,8 @@ type client struct {
 	keepAlive time.Duration
 	deadline  time.Time
 	release   func() bool
-	gentle    bool // it lets the broker close first
+	gentle    bool // it never resets its connection
+	limited   bool // the run has a limit on connections
 }
 
 // clients numbers the clients: each has a Client Identifier of its own, since a broker
@@ -35,7 +36,9 @@ var clients atomic.Int64
 func connect(ctx context.Context, t probe.Target, v wire.Version, wait time.Duration) (*client, *supervisor.Fault) {
 	n := clients.Add(1)
 	wait = wait.Round(100 * time.Millisecond) // it is shown
-	c := &client{topic: fmt.Sprintf("%s%s/c%d", t.TopicRoot(), t.RunID, n), qos: 1, gentle: t.Rules.Safe && t.Permits == nil, wait: wait, deadline: time.Now().Add(wait)}
+	c := &client{topic: fmt.Sprintf("%s%s/c%d", t.TopicRoot(), t.RunID, n), qos: 1, wait: wait, deadline: time.Now().Add(wait)}
+	c.gentle = t.Rules.Safe
+	c.limited = t.Permits != nil
 	dialing, cancel := context.WithDeadline(ctx, c.deadline)
 	defer cancel()
 	conn, err := wire.Dial(dialing, t.Address(), wire.Options{Name: "control", Version: v, Guard: t.Guard(v)})
@@ -80,7 +83,7 @@ func unreachable(err error, wait time.Duration) *supervisor.Fault {
 	var late net.Error
 	switch {
 	case sockerr.Exhausted(err):
-		return &supervisor.Fault{State: supervisor.Closing, Seen: "this machine is out of ports or file descriptors"}
+		return &supervisor.Fault{State: supervisor.Untested, Seen: "this machine is out of ports or file descriptors"}
 	case sockerr.Refused(err):
 		return &supervisor.Fault{State: supervisor.Dead, Seen: "the connection is refused"}
 	case errors.As(err, &late) && late.Timeout():
@@ -139,17 +142,24 @@ func (c *client) unserved(seen string) *supervisor.Fault {
 	return &supervisor.Fault{State: supervisor.NotRouting, Seen: seen}
 }
 
+// closeWait is how long the broker is given to close the connection after DISCONNECT.
+const closeWait = 50 * time.Millisecond
+
+// leave ends the connection in the background. The side that sends FIN first keeps its port for a minute, so the
+// broker is left to do that, and gets a reset if it does not.
 func (c *client) leave() {
 	_ = c.conn.Send(wire.Disconnect{})
-	if !c.gentle {
-		c.close()
+	if c.limited {
+		c.close() // under permits every close waits for the broker
 		return
 	}
-	// A close before the last packet is read is a reset, which brokers log as an error.
-	// Under permits every close waits so.
 	c.release()
-	_ = c.conn.CloseWrite()
-	time.AfterFunc(time.Second, c.close)
+	if c.gentle { // brokers log a reset as an error, and a close before the last packet is read is one
+		_ = c.conn.CloseWrite()
+		time.AfterFunc(time.Second, c.close)
+		return
+	}
+	time.AfterFunc(closeWait, func() { _ = c.conn.Reset() })
 }
 
 func (c *client) close() {

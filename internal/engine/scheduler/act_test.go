@@ -51,12 +51,21 @@ func TestMain(m *testing.M) {
 //	dooms FILE       the same, and says that the fault may come later
 //	plays WHAT       is a family, whose scenario "a" does WHAT and whose scenario "b" fails by a packet
 //	holds FILE       makes FILE until it is interrupted
+//	loads FILE       makes FILE for loadTime
+//	suffers FILE     fails for absence while FILE exists
+//	unanswered FILE  the same, after a plain CONNECT that got no answer
+//	portless FILE    finds no port while FILE exists
 func act(stdin io.Reader, stdout io.Writer, killed <-chan struct{}) {
 	ended := make(chan struct{})
 	fmt.Fprint(stdout, "what another package prints", child.Ready)
+	var mu sync.Mutex
 	out := json.NewEncoder(stdout)
-	orders := make(chan child.Order, 1)
-	var enough atomic.Bool
+	orders := make(chan child.Batch, child.MostQueued)
+	a := &actor{ended: ended, killed: killed, send: func(l child.Line) {
+		mu.Lock()
+		defer mu.Unlock()
+		_ = out.Encode(l)
+	}}
 	go func() {
 		defer close(orders)
 		defer close(ended)
@@ -65,77 +74,131 @@ func act(stdin io.Reader, stdout io.Writer, killed <-chan struct{}) {
 			if in.Decode(&o) != nil {
 				return
 			}
-			enough.Store(o.GiveBack != 0)
+			a.enough.Store(o.GiveBack != 0)
 			if o.Batch != nil {
-				orders <- o
+				orders <- *o.Batch
 			}
 		}
 	}()
-	for o := range orders {
-		for _, name := range o.Batch.Names {
-			if enough.Load() {
-				break
-			}
-			_ = out.Encode(child.Line{Start: name})
-			what, argument, _ := strings.Cut(strings.Fields(name)[3], ":")
-			r := record.Attempt{Check: listedActor(name)}
-			time.Sleep(time.Millisecond) // so that checks begin at different times
-			switch what {
-			case "fails":
-				r.Outcomes = append(r.Outcomes, record.Outcome{Verdict: "fail", Reason: "it fails"})
-			case "dies":
-				fmt.Fprintln(os.Stderr, "panic: last words")
-				os.Exit(7)
-			case "dies-once":
-				if _, err := os.Stat(argument); err != nil {
-					touch(argument)
-					os.Exit(7)
-				}
-			case "garbles":
-				fmt.Fprintln(os.Stdout, "no JSON at all")
-			case "hangs":
-				touch(argument)
-				<-ended
-				r.Interrupted = true
-			case "dawdles":
-				time.Sleep(500 * time.Millisecond)
-			case "deaf":
-				touch(argument)
-				<-killed
-			case "misses":
-				r.Waits = record.Waits{Expired: map[string]int{argument: 1}}
-				verdict := record.Fail
-				if o.Batch.Target.Unseen[argument] {
-					verdict = record.Inconclusive
-				}
-				r.Outcomes = append(r.Outcomes, record.Outcome{Verdict: verdict})
-			case "lacks", "flaky", "late", "blocked", "wrong", "unserved":
-				r = absent(r, what, argument, o.Batch.Target.Timeout > actTimeout)
-			case "litters":
-				r = absent(r, "flaky", "a", o.Batch.Target.Timeout > actTimeout)
-				r.Leftovers = []record.Leftover{{Kind: "session", Name: fmt.Sprint(o.Batch.Target.Shard)}}
-			case "plays":
-				r = played(r, argument, o.Batch.Target)
-			case "harms":
-				touch(argument)
-			case "dooms":
-				touch(argument)
-				r.Waits = record.Waits{Aftermath: time.Minute}
-			case "holds":
-				touch(argument)
-				<-ended
-				_ = os.Remove(argument)
-				r.Interrupted = true
-			case "sees":
-				r.Waits = record.Waits{Seen: map[string]bool{argument: true}}
-			}
-			_ = out.Encode(child.Line{End: name, Attempt: &r})
-			if r.Interrupted {
-				return
-			}
+	var queued sync.WaitGroup
+	defer queued.Wait()
+	for b := range orders {
+		if b.Queued {
+			queued.Go(func() { a.run(b) })
+		} else if !a.run(b) {
+			return
 		}
-		_ = out.Encode(child.Line{Done: true})
 	}
+}
+
+// actor is the state of act.
+type actor struct {
+	send          func(child.Line)
+	enough        atomic.Bool
+	ended, killed <-chan struct{}
+}
+
+// run acts a batch, and tells whether it has come to its end.
+func (a *actor) run(b child.Batch) bool {
+	shard := b.Target.Shard
+	for _, name := range b.Names {
+		if a.enough.Load() {
+			break
+		}
+		a.send(child.Line{Shard: shard, Start: name})
+		time.Sleep(time.Millisecond) // so that checks begin at different times
+		began := time.Now()
+		r := a.check(name, b.Target)
+		r.Duration = time.Since(began)
+		a.send(child.Line{Shard: shard, End: name, Attempt: &r})
+		if r.Interrupted {
+			return false
+		}
+	}
+	a.send(child.Line{Shard: shard, Done: true})
+	return true
+}
+
+func (a *actor) check(name string, t probe.Target) record.Attempt {
+	what, argument, _ := strings.Cut(strings.Fields(name)[3], ":")
+	r := record.Attempt{Check: listedActor(name)}
+	second := t.Timeout > actTimeout
+	switch what {
+	case "fails":
+		r.Outcomes = append(r.Outcomes, record.Outcome{Verdict: "fail", Reason: "it fails"})
+	case "dies":
+		fmt.Fprintln(os.Stderr, "panic: last words")
+		os.Exit(7)
+	case "dies-once":
+		if !exists(argument) {
+			touch(argument)
+			os.Exit(7)
+		}
+	case "garbles":
+		fmt.Fprintln(os.Stdout, "no JSON at all")
+	case "hangs":
+		touch(argument)
+		<-a.ended
+		r.Interrupted = true
+	case "dawdles":
+		time.Sleep(500 * time.Millisecond)
+	case "loads":
+		touch(argument)
+		select {
+		case <-time.After(loadTime):
+		case <-a.ended:
+			r.Interrupted = true
+		}
+		_ = os.Remove(argument)
+	case "deaf":
+		touch(argument)
+		<-a.killed
+	case "misses":
+		r.Waits = record.Waits{Expired: map[string]int{argument: 1}}
+		verdict := record.Fail
+		if t.Unseen[argument] {
+			verdict = record.Inconclusive
+		}
+		r.Outcomes = append(r.Outcomes, record.Outcome{Verdict: verdict})
+	case "lacks", "flaky", "late", "blocked", "wrong", "unserved":
+		r = absent(r, what, argument, second)
+	case "suffers", "unanswered":
+		time.Sleep(100 * time.Millisecond)
+		if exists(argument) {
+			r = absent(r, "lacks", "load", second)
+			r.Waits.Unanswered = what == "unanswered"
+		}
+	case "portless":
+		if r.Waits.Shortage = exists(argument); r.Waits.Shortage {
+			r.Outcomes = []record.Outcome{{Verdict: record.Inconclusive}}
+		}
+	case "litters":
+		r = absent(r, "flaky", "a", second)
+		r.Leftovers = []record.Leftover{{Kind: "session", Name: fmt.Sprint(t.Shard)}}
+	case "plays":
+		r = played(r, argument, t)
+	case "harms":
+		touch(argument)
+	case "dooms":
+		touch(argument)
+		r.Waits = record.Waits{Aftermath: time.Minute}
+	case "holds":
+		touch(argument)
+		<-a.ended
+		_ = os.Remove(argument)
+		r.Interrupted = true
+	case "sees":
+		r.Waits = record.Waits{Seen: map[string]bool{argument: true}}
+	}
+	return r
+}
+
+// loadTime is how long an actor loads the broker.
+const loadTime = 20 * time.Second
+
+func exists(file string) bool {
+	_, err := os.Stat(file)
+	return err == nil
 }
 
 // actTimeout is the timeout of a first run.

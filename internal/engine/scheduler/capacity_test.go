@@ -21,14 +21,14 @@ func TestFewerChecksRunWhileTheBrokerIsSlow(t *testing.T) {
 		return c.queues.slots()
 	}
 
-	if got := slotsAfter(actTimeout, 1); got != MaxProcs/2 {
-		t.Errorf("%d at a time after one slow round trip, want %d", got, MaxProcs/2)
+	if got := slotsAfter(actTimeout, 1); got != usualProcs/2 {
+		t.Errorf("%d at a time after one slow round trip, want %d", got, usualProcs/2)
 	}
 	if got := slotsAfter(actTimeout, 10); got != leastPace {
 		t.Errorf("%d at a time after many, want %d", got, leastPace)
 	}
-	if got := slotsAfter(0, 50); got != MaxProcs {
-		t.Errorf("%d at a time when the broker is prompt again, want %d", got, MaxProcs)
+	if got := slotsAfter(0, 50); got != usualProcs {
+		t.Errorf("%d at a time when the broker is prompt again, want %d", got, usualProcs)
 	}
 }
 

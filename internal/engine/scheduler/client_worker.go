@@ -27,7 +27,7 @@ func (w *clientWorker) start() error {
 		return fmt.Errorf("%w: %s", err, child.MoreProcesses)
 	}
 	w.events = make(chan event)
-	w.child = newWorker(started, w.events)
+	w.child = newWorker(started, nil, w.events)
 	return nil
 }
 

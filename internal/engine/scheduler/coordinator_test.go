@@ -21,12 +21,17 @@ import (
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 )
 
-// recorder is a Progress that counts the checks with a verdict.
-type recorder struct{ done int }
+// recorder is a Progress that counts the checks with a verdict, and keeps the remarks.
+type recorder struct {
+	done int
+	said []string
+}
 
-func (r *recorder) Done()            { r.done++ }
-func (*recorder) Found()             {}
-func (*recorder) Say(string, ...any) {}
+func (r *recorder) Done() { r.done++ }
+func (*recorder) Found()  {}
+func (r *recorder) Say(format string, args ...any) {
+	r.said = append(r.said, fmt.Sprintf(format, args...))
+}
 
 // conduct runs actors and returns "name: verdict" for each check that has a
 // result, in the order of the suite.
@@ -236,8 +241,8 @@ func TestABatchThatTakesLongIsTakenBack(t *testing.T) {
 
 func TestAnOverdueBatchIsAskedBack(t *testing.T) {
 	c := prepared(1, actors("passes")...)
-	w := &worker{began: time.Now()}
-	if c.tooLong(w, w.began.Add(batchAim)) || !c.tooLong(w, w.began.Add(4*batchAim)) {
+	b := &batch{began: time.Now()}
+	if c.tooLong(b, b.began.Add(batchAim)) || !c.tooLong(b, b.began.Add(4*batchAim)) {
 		t.Errorf("a batch is to be taken back after three times %s, and not before", batchAim)
 	}
 }
@@ -247,5 +252,12 @@ func prepared(procs int, checks ...Check) *coordinator {
 	c := &coordinator{Options: Options{Procs: procs, Progress: &recorder{}, Investigator: investigating(nil)}}
 	c.Target.Timeout = actTimeout
 	c.prepare(checks)
+	return c
+}
+
+// withBatch adds a worker that has one batch.
+func withBatch(c *coordinator, b *batch) *coordinator {
+	b.worker = &worker{batches: map[int]*batch{b.shard: b}, latest: b}
+	c.workers[b.worker] = true
 	return c
 }

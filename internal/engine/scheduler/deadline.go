@@ -49,6 +49,7 @@ func (t *timetable) apply(now time.Time, d *queues, again *repeats) {
 	if now.Before(t.windDown) {
 		return
 	}
+	d.move(early, second)
 	queued := d.left(plain, timing, family, postponed, lone, second, last)
 	for _, k := range []kind{plain, timing, family, postponed, lone} {
 		delete(d.waiting, k)

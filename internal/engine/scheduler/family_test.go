@@ -5,6 +5,9 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/mqttcheck/mqttcheck/internal/engine/child"
+	"github.com/mqttcheck/mqttcheck/internal/testkit/tier"
 )
 
 // familyOf returns a family spec that a child plays.
@@ -56,8 +59,8 @@ func TestAViolationThatIsNotWantedIsLeftOut(t *testing.T) {
 	})
 }
 
-func TestFamiliesBeginWhenOnlyWaitsAreLeft(t *testing.T) {
-	d := newQueues(append([]Check{familyOf("lacks")}, actors("passes")...), MaxProcs, false, 1)
+func TestWithFewChildrenFamiliesBeginWhenOnlyWaitsAreLeft(t *testing.T) {
+	d := newQueues(append([]Check{familyOf("lacks")}, actors("passes")...), usualProcs/2, false, 1)
 	if k, _, _ := d.next(); k != plain {
 		t.Fatalf("the first batch is of kind %d", k)
 	}
@@ -71,24 +74,72 @@ func TestFamiliesBeginWhenOnlyWaitsAreLeft(t *testing.T) {
 	}
 }
 
-func TestFamiliesShareTheBroker(t *testing.T) {
+func TestTheTurnsOfScenariosFollowTheBrokerAndTheUser(t *testing.T) {
 	for _, tc := range []struct {
 		procs     int
 		full, far bool
-		most      int
-	}{{most: mostScenarios}, {far: true, most: farScenarios * mostScenarios}, {procs: 1, most: 1}, {procs: 16, far: true, most: 16}, {procs: 16, full: true, most: 8}} {
-		c := prepared(tc.procs, slices.Repeat([]Check{familyOf("lacks")}, 20)...)
+		turns     int
+	}{
+		{turns: mostScenarios}, {far: true, turns: farScenarios}, {procs: 1, turns: 1},
+		{procs: 16, far: true, turns: 16}, {procs: 16, full: true, turns: 8},
+	} {
+		c := prepared(tc.procs)
+		if tc.far {
+			c.Investigator.Idle = farAway
+			c.prepare(nil)
+		}
 		c.capacity.crowded = tc.full
-		c.queues.far, c.queues.running[family] = tc.far, 1
 
-		first := c.capacity.quota(&worker{kind: family})
-		c.queues.take(family, 20)
-		last := c.capacity.quota(&worker{kind: family})
-
-		if first*c.queues.familySlots() != tc.most || last != tc.most {
-			t.Errorf("%+v: the first family plays %d scenarios at a time, and the last %d", tc, first, last)
+		if got := c.capacity.scenarioTurns(); got != tc.turns {
+			t.Errorf("%+v: %d scenarios at a time", tc, got)
 		}
 	}
+}
+
+// asFamilies makes family specs of some actors.
+func asFamilies(checks []Check) []Check {
+	for i := range checks {
+		checks[i].Family = true
+	}
+	return checks
+}
+
+func TestAllFamiliesShareOneChild(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, children := &coordinator{}, 0
+		c.startChild = func() (*child.Child, error) {
+			children++
+			return asGoroutine()
+		}
+		began := time.Now()
+
+		got := conduct(t.Context(), t, c, 0, asFamilies(actors(slices.Repeat([]string{"loads"}, 2*familyWidth)...)))
+
+		wantVerdicts(t, got, slices.Repeat([]string{"pass"}, 2*familyWidth)...)
+		if rounds := time.Since(began) / loadTime; children != 1 || rounds != 2 {
+			t.Errorf("%d children have played the families in %d rounds, want 1 and 2", children, rounds)
+		}
+	})
+}
+
+func TestAHungFamilyCostsTheOthersOfItsChildNoVerdict(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		checks := asFamilies(actors("hangs", "loads"))
+		checks[0] = checks[0].Scenario("#0") // it has no time for scenarios beside the limit
+		c := &coordinator{limit: 2 * time.Second}
+
+		got := conduct(t.Context(), t, c, 0, checks)
+
+		wantVerdicts(t, got, "error", "pass")
+	})
+}
+
+func TestTheDeathOfTheChildWithTheFamiliesCostsOnlyTheCulprit_Integration(t *testing.T) {
+	tier.Integration(t)
+
+	got := conduct(t.Context(), t, &coordinator{startChild: asProcess}, 0, asFamilies(actors("dawdles", "dies", "dawdles")))
+
+	wantVerdicts(t, got, "pass", "error", "pass")
 }
 
 func TestSecondRunsWaitForAFamilyThatKeepsTheBrokerBusy(t *testing.T) {
@@ -99,8 +150,7 @@ func TestSecondRunsWaitForAFamilyThatKeepsTheBrokerBusy(t *testing.T) {
 		quiet bool
 	}{{family, time.Minute, false}, {timing, actTimeout, false}, {timing, time.Minute, true}} {
 		began := now.Add(-tc.since)
-		c := prepared(0)
-		c.workers[&worker{busy: true, kind: tc.kind, plays: time.Hour, began: began, heard: began}] = true
+		c := withBatch(prepared(0), &batch{kind: tc.kind, plays: time.Hour, began: began, heard: began})
 
 		if got := c.turns.quiet(now); got != tc.quiet {
 			t.Errorf("%+v: second runs begin: %v", tc, got)

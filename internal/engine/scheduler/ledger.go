@@ -19,8 +19,10 @@ type ledger struct {
 	*Options
 	capacity *capacity
 
-	checks   map[string]Check // by name, with the scenarios that families have reported
-	results  map[string]*result
+	checks  map[string]Check // by name, with the scenarios that families have reported
+	results map[string]*result
+	// doubtful are the results that may ever need a second run, by name.
+	doubtful map[string]*result
 	recorded record.Run
 	log      *grade.Log // of the recorded attempts
 	purpose  purpose    // of the attempts that arrive now
@@ -30,7 +32,8 @@ type ledger struct {
 
 func newLedger(o *Options, capacity *capacity, checks []Check) *ledger {
 	l := &ledger{
-		Options: o, capacity: capacity, checks: make(map[string]Check, len(checks)), results: map[string]*result{},
+		Options: o, capacity: capacity, checks: make(map[string]Check, len(checks)),
+		results: map[string]*result{}, doubtful: map[string]*result{},
 		recorded: record.Run{Timeout: o.Target.Timeout}, log: grade.NewLog(o.Target.Timeout),
 		interim: interim{violating: map[string]bool{}, unsettled: map[string]bool{}, settled: map[string]bool{}},
 	}
@@ -69,7 +72,13 @@ func (l *ledger) enter(a attempt) {
 	r.pending = false
 	r.repeated = old != nil || a.facts.Obstacle != ""
 	l.results[a.Name] = r
-	l.changed = true
+	if waits := r.facts.Waits; r.verdict == record.Inconclusive || len(r.facts.Violations()) > 0 || waits.NoRoom || waits.Unanswered {
+		l.doubtful[a.Name] = r
+		l.changed = true
+	} else if l.doubtful[a.Name] != nil {
+		delete(l.doubtful, a.Name)
+		l.changed = true
+	}
 	if l.Interim != nil {
 		l.interim.note(r)
 	}

@@ -45,7 +45,7 @@ func (p *permits) sizeFor(checks []Check) permit.Size {
 	grow := func(s permit.Size) {
 		want = permit.Size{Connections: max(want.Connections, s.Connections), Rate: max(want.Rate, s.Rate)}
 	}
-	if first := checks[0]; first.Family || first.spec != "" {
+	if checks[0].plays() {
 		n := p.queues.familySlots()
 		grow(permit.Size{Connections: all.Connections / n, Rate: all.Rate / n})
 	}
@@ -71,16 +71,16 @@ func (p *permits) rests(checks []Check) bool {
 	})
 }
 
-// collect takes back the permits of a worker. Without a share they stay with its process,
-// which has to end first.
-func (p *permits) collect(w *worker, share *permit.Share) {
-	switch {
-	case w.permits == permit.Size{}:
+// collect takes back the permits of a batch. Without a share they stay with its process, which has to end first.
+func (p *permits) collect(b *batch, share *permit.Share) {
+	switch w := b.worker; {
+	case b.permits == permit.Size{}:
 	case share == nil:
-		w.finish()
+		w.unreturned.Connections += b.permits.Connections
+		w.unreturned.Rate += b.permits.Rate
+		w.finished = true
 	default:
 		p.pool.Put(*share)
-		w.permits = permit.Size{}
 	}
 }
 

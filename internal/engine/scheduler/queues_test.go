@@ -77,10 +77,10 @@ func TestWaitingChecksComeFirst(t *testing.T) {
 	}
 }
 
-func TestWhatAlwaysWaitsGoesAheadOfWhatMay(t *testing.T) {
+func TestTheLongestWaitsGoAheadAndThenTheLaterSections(t *testing.T) {
 	checks := dealing(0, 3, 0)
 	checks[0].Patient = true
-	checks[1].Timing = true
+	checks[1].Timing, checks[1].section = true, 1
 	checks[2].Timing, checks[2].Patient = true, true
 
 	got := names(newQueues(checks, MaxProcs, false, 1).waiting[timing])
@@ -179,9 +179,11 @@ func TestALateCheckWaitsOnlyOnABrokerThatKeepsChecksWaiting(t *testing.T) {
 		"waits that ran out":     {2 * silentAfter, fast, unseenAfter, 1},
 		"a check that is timely": {silentAfter / 2, slow, unseenAfter, 0},
 	} {
-		w := &worker{busy: true, kind: plain, current: "a check", heard: time.Now()}
-		c := coordinator{workers: map[*worker]bool{w: true}, queues: &queues{mean: tt.mean}, seenTypes: &seenTypes{expired: map[string]int{"PUBLISH": tt.expiredWaits}}}
-		if got := c.silent(w.heard.Add(tt.late)); got != tt.want {
+		b := &batch{kind: plain, current: "a check", heard: time.Now()}
+		c := withBatch(prepared(0), b)
+		c.queues.mean = tt.mean
+		c.seenTypes.expired["PUBLISH"] = tt.expiredWaits
+		if got := c.silent(b.heard.Add(tt.late)); got != tt.want {
 			t.Errorf("%s: %d children wait, want %d", name, got, tt.want)
 		}
 	}
@@ -205,7 +207,7 @@ func TestOnlyTheSecondRunOfAWarningLetsADisruptiveCheckBegin(t *testing.T) {
 		first.facts.Outcomes = []record.Outcome{{Verdict: verdict, Absence: true}}
 		c := prepared(0)
 		c.ledger.results[first.Name] = &result{attempt: first, verdict: verdict}
-		c.workers[&worker{busy: true, kind: second, current: first.Name, heard: now.Add(-time.Minute)}] = true
+		withBatch(c, &batch{kind: second, current: first.Name, heard: now.Add(-time.Minute)})
 		if got := c.turns.precedes(Check{Disruptive: true}, now); got != waits {
 			t.Errorf("a disruptive check waits for the second run of %s: %v", verdict, got)
 		}

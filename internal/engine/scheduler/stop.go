@@ -23,38 +23,56 @@ const specLimit = 90 * time.Second
 // slowLimit is specLimit for checks that are labelled slow.
 const slowLimit = 15 * time.Minute
 
+// cleanUpLimit is how long a child that is being stopped may go without a report before it is killed.
+const cleanUpLimit = 10 * time.Second
+
 // supervise takes batches back that take too long, and ends children that give
 // no sign of life.
 func (c *coordinator) supervise(now time.Time) {
 	for w := range c.workers {
-		limit := cmp.Or(c.limit, specLimit) + w.plays
-		if c.Target.Permits != nil || c.Target.ReconnectGap > 0 { // it also waits to connect, and so does its clean-up
-			limit *= 3
-		}
-		if ch, ok := c.ledger.checks[w.current]; ok && ch.Slow {
-			limit = slowLimit
-		}
-		switch {
-		case !w.stopped.IsZero() && now.Sub(w.stopped) > 10*time.Second:
+		if !w.stopped.IsZero() && min(now.Sub(w.stopped), now.Sub(w.heard)) > cleanUpLimit {
 			w.Kill()
-		case w.busy && !w.asked && w.kind == plain && len(w.pending) > 1 && c.tooLong(w, now):
-			w.asked = true
-			w.Send(child.Order{GiveBack: w.shard})
-		case w.stopped.IsZero() && w.busy && now.Sub(w.heard) > limit:
-			w.cause = fmt.Sprintf("the check gave no sign of life for %s", limit)
-			w.interrupt(now)
 		}
 	}
+	for b := range c.workers.batches() {
+		switch limit := c.limitOf(b); {
+		case !b.worker.stopped.IsZero():
+		case !b.asked && b.kind == plain && len(b.pending) > 1 && c.tooLong(b, now):
+			b.asked = true
+			b.worker.Send(child.Order{GiveBack: b.shard})
+		case min(now.Sub(b.heard), now.Sub(c.capacity.lacked)) > limit:
+			b.cause = fmt.Sprintf("the check gave no sign of life for %s", limit)
+			b.worker.stop()
+		}
+	}
+	if c.Investigator.Broker.AwaitsPorts() {
+		c.capacity.lacksPorts()
+		if c.stop != "" {
+			c.watch.abandon()
+		}
+	}
+}
+
+// limitOf is how long a batch may go without a sign of life.
+func (c *coordinator) limitOf(b *batch) time.Duration {
+	if c.ledger.checks[b.current].Slow {
+		return slowLimit
+	}
+	limit := cmp.Or(c.limit, specLimit) + b.plays
+	if c.Target.Permits != nil || c.Target.ReconnectGap > 0 { // it also waits to connect, and so does its clean-up
+		limit *= 3
+	}
+	return limit
 }
 
 // tooLong tells whether others should have what a worker has not begun of its batch:
 // it takes longer than planned, and the run may know more by now of what it has not
 // seen, or it waits while others have nothing to do.
-func (c *coordinator) tooLong(w *worker, now time.Time) bool {
+func (c *coordinator) tooLong(b *batch, now time.Time) bool {
 	if c.virtual() { // there are no others
 		return false
 	}
-	return now.Sub(w.began) > 3*batchAim+10*c.Investigator.Idle || w.current != "" && c.queues.idle() && now.Sub(w.heard) > silentAfter
+	return now.Sub(b.began) > 3*batchAim+10*c.Investigator.Idle || b.current != "" && c.queues.idle() && now.Sub(b.heard) > silentAfter
 }
 
 // end makes the run end early: nothing more is dispatched, and the children
@@ -64,7 +82,7 @@ func (c *coordinator) end(why string) {
 		return
 	}
 	c.stop = why
-	c.workers.interruptAll()
+	c.workers.stopAll()
 }
 
 // leaveTime ends the checks when only the reserve is left. An outage is resolved first, so that it gets its culprit.
@@ -80,7 +98,7 @@ func (c *coordinator) leaveTime(now time.Time) {
 
 // closeAll returns when every child has ended, and with it every connection of the run.
 func (c *coordinator) closeAll() {
-	c.workers.interruptAll()
+	c.workers.stopAll()
 	for len(c.workers) > 0 || c.watch.looking {
 		c.wait()
 	}
@@ -92,6 +110,7 @@ func (c *coordinator) account() {
 	if c.stop == "" && c.timetable.omitted {
 		c.stop = StopTimeUp
 	}
+	c.repeats.settleEarly()
 	for _, a := range c.watch.void() {
 		c.ledger.setAside(a, record.RunEnded, c.stop)
 	}

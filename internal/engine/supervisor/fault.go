@@ -13,6 +13,9 @@ const (
 	// Interrupted is a broker that serves, but has just closed an idle connection or refused a new connection.
 	// It may have been restarted. Only [Broker.Look] returns this state.
 	Interrupted
+	// Untested says nothing of the broker: this machine had no port or file descriptor for the client.
+	// [Broker.Look] waits until it has one.
+	Untested
 )
 
 // Fault describes a broker that does not serve.

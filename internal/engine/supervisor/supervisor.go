@@ -24,8 +24,9 @@ type Broker struct {
 	Redact  func(string) string
 	Secrets []string
 
-	sentries   []*sentry
-	generation atomic.Int64
+	sentries    []*sentry
+	generation  atomic.Int64
+	awaitsPorts atomic.Bool
 }
 
 // Process is the part of a proc.Process that the supervisor uses.
@@ -48,9 +49,9 @@ func ProcessOf(p *proc.Process) Process {
 
 // Look makes a control round trip. It also reports a death or an interruption since the previous look.
 func (b *Broker) Look(ctx context.Context, wait time.Duration) *Fault {
-	fault := b.Control(ctx, wait)
+	fault := b.control(ctx, wait)
 	if ctx.Err() == nil && b.collectSentries() && fault == nil {
-		fault = b.Control(ctx, wait) // the first may have passed before the broker went away
+		fault = b.control(ctx, wait) // the first may have passed before the broker went away
 	}
 	if ctx.Err() != nil {
 		return cmp.Or(b.Death(), fault)
@@ -64,6 +65,26 @@ func (b *Broker) Look(ctx context.Context, wait time.Duration) *Fault {
 	}
 	return cmp.Or(b.Death(), fault)
 }
+
+// control makes a control round trip as soon as this machine has a port for it. It returns the state Untested only
+// if the context has ended, or the broker's process.
+func (b *Broker) control(ctx context.Context, wait time.Duration) *Fault {
+	for {
+		fault := b.Control(ctx, wait)
+		if fault == nil || fault.State != Untested || b.Death() != nil {
+			return fault
+		}
+		b.awaitsPorts.Store(true)
+		select {
+		case <-time.After(firstPause):
+		case <-ctx.Done():
+			return fault
+		}
+	}
+}
+
+// AwaitsPorts tells whether a round trip has had to wait for a port or a file descriptor since the previous call.
+func (b *Broker) AwaitsPorts() bool { return b.awaitsPorts.Swap(false) }
 
 // RoundTrip is Look for a caller to whom an interruption does not matter.
 func (b *Broker) RoundTrip(ctx context.Context, wait time.Duration) *Fault {

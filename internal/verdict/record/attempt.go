@@ -105,6 +105,7 @@ const (
 	BrokerRestarted Obstacle = "broker-restarted" // it died, and something other than mqttcheck started it again
 	BrokerSlow      Obstacle = "broker-slow"      // or served nobody for a time, for which the check is not known to be the cause
 	TooFewPermits   Obstacle = "too-few-permits"  // the check waited for the run's own limit on connections
+	LocalShortage   Obstacle = "local-shortage"   // this machine was out of ports or file descriptors
 	Experiment      Obstacle = "experiment"       // the check has its verdict, and ran again for another purpose
 )
 
@@ -139,6 +140,8 @@ type Waits struct {
 	SentAway       bool            `json:"sentAway,omitempty"`
 	Retained       bool            `json:"retained,omitempty"`
 	ShortOfPermits bool            `json:"shortOfPermits,omitempty"`
+	Shortage       bool            `json:"shortage,omitempty"`
+	Unanswered     bool            `json:"unanswered,omitempty"`
 	Aftermath      time.Duration   `json:"aftermath,omitempty"`
 	Longest        time.Duration   `json:"longest,omitempty"`
 	LongestFor     string          `json:"longestFor,omitempty"`

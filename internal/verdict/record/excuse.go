@@ -21,6 +21,7 @@ const (
 	MayStillArrive     Rule = "may-still-arrive"
 	QueueLimit         Rule = "queue-limit"
 	StoreLimit         Rule = "store-limit"
+	ConnectUnderLoad   Rule = "connect-under-load"
 	StateAfterKill     Rule = "state-after-kill"
 	NotCausedByRestart Rule = "not-caused-by-restart"
 	SmallerScenario    Rule = "smaller-scenario"

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/base/sockerr"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/grammar"
 	"github.com/mqttcheck/mqttcheck/internal/mqtt/peer"
 	"github.com/mqttcheck/mqttcheck/specs/probe"
@@ -40,6 +41,7 @@ type client struct {
 	lastID      uint16
 	awaited     []answer // what the broker owes to its requests, oldest first
 	unfinished  int      // its QoS 1 and 2 messages that count against the server's Receive Maximum
+	plain       bool     // its CONNECT is that of an ordinary client
 	accepted    bool
 	receives    bool   // it may have subscriptions
 	unconfirmed bool   // no answer shows that the broker has read its last packet
@@ -65,6 +67,9 @@ func (p *play) dialAt(url, name string, v wire.Version) *client {
 		p.stop(unsupported, "the broker does not offer the other version of the protocol")
 	}
 	actor, err := p.stage.Open(p.ctx, url, name, v)
+	if sockerr.Exhausted(err) {
+		p.stop(exhausted, "this machine is out of ports or file descriptors: %v", err)
+	}
 	if err != nil {
 		p.stop(noRoom, "no connection to the broker: %v", err)
 	}
@@ -126,6 +131,7 @@ func (c *client) hello(packet wire.Connect, options []option, behind ...wire.Pac
 		c.p.stop(unsupported, "a resumed Session of the broker delivers too late for generated scenarios")
 	}
 	c.connect = packet
+	c.plain = c.nth == 1 && len(options)+len(behind) == 0 && c.write == nil
 	c.ask(append([]wire.Packet{packet}, behind...)...)
 }
 
@@ -205,6 +211,7 @@ func (c *client) awaitUntil(done func() bool) {
 		next, before := c.awaited[0], c.packets
 		if !c.p.await(next.Type, c.p.target.Timeout/2, func() bool { return c.packets > before || !c.Open() }) {
 			c.Waited(c.p.target.Timeout, next.Type)
+			c.p.unanswered = c.plain && next.Type == wire.CONNACK
 			c.p.stop(blocked, "%s: no %s arrived within %s", c.name, next.Type, c.p.target.Timeout)
 		}
 		if !c.Open() && !c.read() && !done() {

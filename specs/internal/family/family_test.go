@@ -154,7 +154,7 @@ func TestOnlyTheSimplestOfTwoScenariosWithOneFaultIsReported(t *testing.T) {
 
 // withFault returns an explorer that has played a scenario and its parts. Those that contain the fault have failed.
 func withFault(f *Family, whole, fault scenario) *explorer {
-	e := newExplorer(context.Background(), f, &probe.Broker{Version: wire.V5})
+	e := newExplorer(context.Background(), f, &probe.Broker{Version: wire.V5}, nil)
 	for size := range len(whole) + 1 {
 		for _, s := range whole.parts(size) {
 			if r := e.resultOf(s); !r.begun.Swap(true) {

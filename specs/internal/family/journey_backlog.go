@@ -49,7 +49,7 @@ func backlogJourneys() *Family {
 	}
 	alternating := backlog{qos: func(i, _ int) byte { return byte(1 + i%2) }}
 	return &Family{
-		ID: "journey/backlog", Name: "Messages of mixed QoS keep their order when the window is full",
+		ID: "journey/backlog", Long: true, Name: "Messages of mixed QoS keep their order when the window is full",
 		Statements: []string{"v311/MQTT-4.6.0-6", "v5/MQTT-4.6.0-5"}, Needs: []probe.Feature{probe.QoS1, probe.QoS2},
 		generator: covering(3, alternating, choices, draining),
 	}

@@ -13,7 +13,7 @@ import (
 func subscriptionJourneys() *Family {
 	base := several{filters: []string{"a/b", "c"}, qos: [2]byte{1, 1}}
 	return &Family{
-		ID: "journey/subscriptions", Name: "Each subscription of a Session gets its messages",
+		ID: "journey/subscriptions", Long: true, Name: "Each subscription of a Session gets its messages",
 		Statements: []string{"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1"}, Needs: []probe.Feature{probe.QoS1},
 		generator: covering(4, base, slices.Concat(filterSets(), unequalOptions(), severalRoutes()), serving),
 	}

@@ -30,6 +30,8 @@ type play struct {
 	// nothing has been sent since.
 	violations []probe.Outcome
 	settled    bool
+	// unanswered tells that a plain CONNECT got no CONNACK in time.
+	unanswered bool
 	pacing
 }
 
@@ -53,8 +55,9 @@ const (
 	refused            // it did so, and accepted an ordinary one
 	unproved           // something would be wrong if the broker had had more time: see pacing
 	interrupted
-	skipped // it is not safe, or exceeds the limits of the run
-	short   // it might go on with more permits for connections
+	skipped   // it is not safe, or exceeds the limits of the run
+	short     // it might go on with more permits for connections
+	exhausted // this machine is out of ports or file descriptors
 )
 
 // stop is what a step panics with to end the play.

@@ -59,6 +59,9 @@ func (e *explorer) reduceWalks(list []scenario) {
 	}
 }
 
+// cutsAtOnce is how many parts of a walk are played side by side.
+const cutsAtOnce = 16
+
 // cut leaves runs of steps out of a walk for as long as it comes out like the whole, the
 // longest runs first.
 func (e *explorer) cut(whole *result) scenario {
@@ -68,7 +71,7 @@ func (e *explorer) cut(whole *result) scenario {
 	}
 	s, untried := whole.scenario, e.distinct(whole.cuts())
 	for s.long() && len(untried) > 0 && e.ctx.Err() == nil {
-		some := untried[:min(len(untried), mostPaused)]
+		some := untried[:min(len(untried), cutsAtOnce)]
 		e.playAll(some)
 		if i := slices.IndexFunc(some, alike); i >= 0 {
 			s, untried = some[i], e.distinct(some[i].cuts())

@@ -60,7 +60,7 @@ func retainedSequences() *Family {
 		}).rare(),
 	}
 	return &Family{
-		ID: "sequence/retained", Name: "New subscriptions get the last retained message of each topic",
+		ID: "sequence/retained", Name: "New subscriptions get the last retained message of each topic", Long: true,
 		Statements: []string{"v311/MQTT-3.3.1-6", "v5/MQTT-3.3.1-9"}, Needs: []probe.Feature{probe.Retain},
 		generator: sequences(4, steps,
 			func(p *play, c *clients, _ state) { c.c = p.connect("client") },

@@ -16,7 +16,7 @@ func sweeps() []*Family {
 		invalidSweep("sweep/invalid-fields", "The server rejects an invalid field", invalidFields(), "v311/MQTT-2.3.1-6", "v5/MQTT-2.2.1-5"),
 		invalidSweep("sweep/invalid-properties", "The server rejects invalid properties", invalidProperties()),
 		{
-			ID: "sweep/unusual-input", Name: "The server handles valid input",
+			ID: "sweep/unusual-input", Name: "The server handles valid input", Long: true,
 			Statements: []string{"v311/MQTT-4.5.0-1", "v5/MQTT-4.5.0-1", "v5/MQTT-3.2.2-20"}, Needs: []probe.Feature{probe.QoS1},
 			generator: table(echoOne, unusualInput()),
 		}, {
