@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/mqttcheck/mqttcheck/internal/base/retainrate"
 	"github.com/mqttcheck/mqttcheck/internal/base/sockerr"
 	"github.com/mqttcheck/mqttcheck/internal/verdict/record"
 	"github.com/mqttcheck/mqttcheck/specs/wire"
@@ -24,6 +25,8 @@ const (
 	cleaners = 8
 	// firstBackoff is the first pause before a broker that is full is asked again.
 	firstBackoff = 20 * time.Millisecond
+	// retainedPace is the further time for each retained message: a cleaner shares the run's limit with a few others.
+	retainedPace = 4 * time.Second / retainrate.PerSecond
 	// clearBatch is how many retained messages are cleared in one write.
 	clearBatch = 50
 )
@@ -59,7 +62,8 @@ func (k cleaner) deadline() time.Time {
 // a retained will.
 func (s *spec) clean(b *Broker, deadline time.Time) []leftover {
 	gaps := b.ReconnectGap * time.Duration(1+len(s.sessions)/cleaners)
-	k := cleaner{b: b, s: s, until: deadline.Add(gaps), waited: b.Permits.Waited(), shortage: new(atomic.Int64)}
+	pacing := time.Duration(len(s.retained)) * retainedPace
+	k := cleaner{b: b, s: s, until: deadline.Add(gaps + pacing), waited: b.Permits.Waited(), shortage: new(atomic.Int64)}
 	left := append(k.endSessions(), k.clearRetained()...)
 	slices.SortFunc(left, func(x, y leftover) int { return cmp.Or(cmp.Compare(x.Kind, y.Kind), cmp.Compare(x.Name, y.Name)) })
 	return slices.Compact(left)
