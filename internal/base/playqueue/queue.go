@@ -23,11 +23,12 @@ const (
 type Queue struct {
 	shortage atomic.Bool
 
-	mu      sync.Mutex
-	turns   int
-	active  int
-	paused  int
-	waiting []waiter
+	mu        sync.Mutex
+	turns     int
+	active    int
+	paused    int
+	waiting   []waiter
+	throttled time.Time // when it last lost turns
 }
 
 type waiter struct {
@@ -40,7 +41,14 @@ type waiter struct {
 func New(turns int) *Queue { return &Queue{turns: turns} }
 
 // SetTurns changes the number of turns. Plays that have begun go on.
-func (q *Queue) SetTurns(turns int) { q.update(func() { q.turns = turns }) }
+func (q *Queue) SetTurns(turns int) {
+	q.update(func() {
+		if turns < q.turns {
+			q.throttled = time.Now()
+		}
+		q.turns = turns
+	})
+}
 
 // update changes the state, and gives the free turns to waiting plays.
 func (q *Queue) update(change func()) {
@@ -125,6 +133,13 @@ func (l *Lane) Hold() (release func()) {
 // Narrow takes one turn from the lane for good, unless that is its last.
 func (l *Lane) Narrow() {
 	l.queue.update(func() { l.turns = max(1, min(l.turns, l.queue.turns)-1) })
+}
+
+// ThrottledSince tells whether the queue has lost turns since a time. The broker was slow or full then.
+func (l *Lane) ThrottledSince(t time.Time) bool {
+	l.queue.mu.Lock()
+	defer l.queue.mu.Unlock()
+	return l.queue.throttled.After(t)
 }
 
 // shortagePause is how long a play waits before it tries again to get a port or a file descriptor.

@@ -90,9 +90,27 @@ func TestTheTurnsOfScenariosFollowTheBrokerAndTheUser(t *testing.T) {
 		}
 		c.capacity.crowded = tc.full
 
-		if got := c.capacity.scenarioTurns(); got != tc.turns {
+		for range 100 {
+			c.capacity.adaptTurns(0)
+		}
+
+		if got := c.capacity.scenarioTurns(0); got != tc.turns {
 			t.Errorf("%+v: %d scenarios at a time", tc, got)
 		}
+	}
+}
+
+func TestScenariosBeginFewAndYieldToALateRoundTrip(t *testing.T) {
+	c := prepared(0).capacity
+	got := []int{c.scenarioTurns(0), c.scenarioTurns(actTimeout / 2)}
+	for _, lag := range []time.Duration{0, actTimeout / 6, actTimeout / 2} {
+		c.adaptTurns(lag)
+		got = append(got, c.scenarioTurns(0))
+	}
+
+	const grown = firstTurns + moreTurns
+	if want := []int{firstTurns, 1, grown, grown, grown / 2}; !slices.Equal(got, want) {
+		t.Errorf("the turns are %v, want %v", got, want)
 	}
 }
 

@@ -211,7 +211,9 @@ func (c *client) awaitUntil(done func() bool) {
 		next, before := c.awaited[0], c.packets
 		if !c.p.await(next.Type, c.p.target.Timeout/2, func() bool { return c.packets > before || !c.Open() }) {
 			c.Waited(c.p.target.Timeout, next.Type)
-			c.p.unanswered = c.plain && next.Type == wire.CONNACK
+			if next.Type == wire.CONNACK {
+				c.p.unanswered = c
+			}
 			c.p.stop(blocked, "%s: no %s arrived within %s", c.name, next.Type, c.p.target.Timeout)
 		}
 		if !c.Open() && !c.read() && !done() {

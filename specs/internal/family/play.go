@@ -30,8 +30,8 @@ type play struct {
 	// nothing has been sent since.
 	violations []probe.Outcome
 	settled    bool
-	// unanswered tells that a plain CONNECT got no CONNACK in time.
-	unanswered bool
+	// unanswered is the client that got no CONNACK in time, if any.
+	unanswered *client
 	pacing
 }
 
