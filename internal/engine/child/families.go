@@ -37,9 +37,12 @@ func (f *families) play(t *task) {
 	}()
 }
 
-// busyGCPercent is for the few children that compute: those with families, or with many quick checks. They
-// allocate much and keep little.
-const busyGCPercent = 400
+// Children that compute allocate much and keep little, so they collect garbage less often. Few have families, but
+// every child may get a batch of many checks, and their spare heaps add up.
+const (
+	familiesGCPercent = 400
+	batchGCPercent    = 120
+)
 
 // The soft limits on the memory of a child with families, in bytes.
 const (
@@ -55,11 +58,11 @@ func tuneRuntime(b Batch) {
 	percent, memory := childGCPercent, int64(childMemory)
 	switch {
 	case b.Queued && b.Target.Depth == probe.DepthDeep:
-		percent, memory = busyGCPercent, deepFamiliesMemory
+		percent, memory = familiesGCPercent, deepFamiliesMemory
 	case b.Queued:
-		percent, memory = busyGCPercent, familiesMemory
+		percent, memory = familiesGCPercent, familiesMemory
 	case len(b.Names) > 1:
-		percent = busyGCPercent
+		percent = batchGCPercent
 	}
 	debug.SetGCPercent(percent)
 	debug.SetMemoryLimit(memory)
