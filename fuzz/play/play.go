@@ -465,12 +465,3 @@ func sleepUntil(ctx context.Context, deadline time.Time, arrived, done <-chan st
 		return false
 	}
 }
-
-func wait(ctx context.Context, d time.Duration) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-ctx.Done():
-	}
-}
